@@ -32,10 +32,10 @@ API_SQL = runtime/server/00_header runtime/server/10_schema cluster/server/clust
 	alerts/server/sessions alerts/server/rules alerts/server/rules_data alerts/server/rules_backup \
 	report/server/report_statements report/server/report_parts report/server/report_databases \
 	report/server/report report/server/brief \
-	upgrade/server/legacy_views upgrade/server/legacy_rules extension/server/99_grants
+	upgrade/server/legacy_views upgrade/server/legacy_rules upgrade/server/rule_merge extension/server/99_grants
 # The update script has these around the parts of the install script.
-UPDATE_BEFORE = $(addprefix upgrade/server/,update_begin legacy_detach update_changes)
-UPDATE_AFTER = $(addprefix upgrade/server/,update_rules update_history legacy_migrate update_end)
+UPDATE_BEFORE = $(addprefix upgrade/server/,update_begin update_changes)
+UPDATE_AFTER = $(addprefix upgrade/server/,update_rules update_end)
 # Regression tests (sql/, expected/), in the order in which they run, one after the other.
 REGRESS = roles settings cluster locks bloat indexes replication statements tables health inspect \
 	messages alerts legacy privileges objects
@@ -56,6 +56,8 @@ PG_SERVER_INCLUDE := $(shell $(PG_CONFIG) --includedir-server 2>/dev/null)
 
 # The one place that defines the version is the control file.
 HA_VERSION := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" pg_haops.control)
+RELEASED = src/upgrade/released
+LAST_VERSION := $(shell awk '/^[0-9]/ { version = $$1 } END { print version }' $(RELEASED)/list)
 VERSION_FLAG = -DHA_VERSION='"$(HA_VERSION)"'
 
 WERROR ?= -Werror
@@ -114,7 +116,8 @@ COMMIT = $(addprefix fence/server/,sessions writes fence acknowledge gate holder
 LOGIN = cluster/server/admission cluster/server/usability settings/server/logins settings/server/seen_logins \
 	runtime/server/no_jit
 OBJS = $(patsubst %,build/server/%.o,$(COMMIT) $(LOGIN) $(filter-out $(COMMIT) $(LOGIN),$(SERVER_UNITS)))
-DATA_built = pg_haops--$(HA_VERSION).sql pg_haops--1.0--$(HA_VERSION).sql
+DATA = $(wildcard $(RELEASED)/*.sql)
+DATA_built = pg_haops--$(HA_VERSION).sql pg_haops--$(LAST_VERSION)--$(HA_VERSION).sql
 DOCS = systemd/pg_haops.conf systemd/pg_haops-notify.service systemd/pg_haops-witness.service \
 	systemd/pg_haops-backup.service systemd/pg_haops-pgdg.conf
 EXTRA_CLEAN = build pg_haops
@@ -155,13 +158,19 @@ build/server/version: FORCE
 	@echo '$(BUILT_AGAINST)' | cmp -s - $@ || echo '$(BUILT_AGAINST)' >$@
 
 sql_parts = $(1:%=src/%.sql)
-SQL_INPUTS = $(call sql_parts,$(API_SQL)) web/style.css web/report.css Makefile
-EXPAND_SQL = sed -E -e 's/@VERSION@/$(HA_VERSION)/' -e '/^@STYLE@$$/{r web/style.css' -e 'r web/report.css' -e 'd}'
+SQL_INPUTS = $(call sql_parts,$(API_SQL)) web/style.css web/report.css build/released_rules.sql Makefile
+EXPAND_SQL = sed -E -e 's/@VERSION@/$(HA_VERSION)/; s/@LAST_VERSION@/$(LAST_VERSION)/' \
+	-e '/^@STYLE@$$/{r web/style.css' -e 'r web/report.css' -e 'd}' \
+	-e '/^@RELEASED_RULES@$$/{r build/released_rules.sql' -e 'd}'
+
+build/released_rules.sql: $(RELEASED)/rules
+	@mkdir -p $(@D)
+	sed -E "/^#/d; s/(.*) (.*) (.*)/\t('\1', '\2', '\3'),/; \$$s/,$$//" $< >$@
 
 pg_haops--$(HA_VERSION).sql: $(SQL_INPUTS)
 	$(EXPAND_SQL) $(call sql_parts,$(API_SQL)) >$@
 
-pg_haops--1.0--$(HA_VERSION).sql: $(SQL_INPUTS) $(call sql_parts,$(UPDATE_BEFORE) $(UPDATE_AFTER)) \
+pg_haops--$(LAST_VERSION)--$(HA_VERSION).sql: $(SQL_INPUTS) $(call sql_parts,$(UPDATE_BEFORE) $(UPDATE_AFTER)) \
 	src/upgrade/server/update.sed
 	$(EXPAND_SQL) $(call sql_parts,$(firstword $(API_SQL)) $(UPDATE_BEFORE)) >$@
 	$(EXPAND_SQL) -f src/upgrade/server/update.sed \

@@ -38,6 +38,7 @@
 #define HA_SCHEMA_UPDATE_LIMIT_MS 600000
 
 #define HA_SCHEMA_VERSION_SQL "SELECT extversion FROM pg_extension WHERE extname = 'pg_haops'"
+#define HA_SCHEMA_UPDATE_SQL "ALTER EXTENSION pg_haops UPDATE TO '" HA_VERSION "'"
 
 /* For a superuser. A database without the schema public still gets pg_haops. */
 #define HA_SCHEMA_INSTALL_SQL \

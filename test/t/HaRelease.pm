@@ -1,11 +1,13 @@
 # HaRelease.pm: a cluster in which each member has its own installation, at first of the commit in $HaRelease::COMMIT.
 #
-# test/check-tap provides a release if the test has a line "# Needs the build of COMMIT", or "the script of".
+# test/check-tap provides a release if the test has a line "# Needs the build of WHICH", or "the script of".
+# test/released explains WHICH.
 package HaRelease;
 
 use strict;
 use warnings;
 use File::Basename qw(dirname);
+use HaBackup;
 use parent 'HaOps';
 
 our $COMMIT;    # undef: this checkout
@@ -13,6 +15,17 @@ our $COMMIT;    # undef: this checkout
 my $CURRENT = dirname($ENV{HAOPS_RELEASED}) . '/pg';
 my $BIN = substr($ENV{HAOPS_BIN}, length $CURRENT);
 my @OUR_FILES = split /\n/, qx(find "$CURRENT" -type f -name 'pg_haops*' -printf '%P\n');
+
+our ($NEW_VERSION) = qx(pg_haops --version) =~ /([\d.]+)/;    # of this checkout
+
+# Returns [ version, commit ] for each release, the oldest first.
+sub releases
+{
+	my ($which) = @_;
+	my @releases = map { [split] } qx(test/released list $which);
+
+	return @releases ? @releases : die "test/released lists no release for $which\n";
+}
 
 # For PATH, to run that commit's program.
 sub path { return "$ENV{HAOPS_RELEASED}/$COMMIT$BIN:$ENV{PATH}" }
@@ -53,14 +66,23 @@ sub install
 	return;
 }
 
-# Makes CREATE EXTENSION pg_haops VERSION '1.0' create that commit's catalog.
-sub offer_script
+sub script_path
 {
-	my ($self, $name, $commit) = @_;
+	my ($self, $name, $versions) = @_;
 	my ($control) = grep { /[.]control$/ } @OUR_FILES;
 
-	$self->run_ok('cp', "$ENV{HAOPS_RELEASED}/$commit.sql",
-		dirname($self->prefix($name) . "/$control") . '/pg_haops--1.0.sql');
+	return dirname($self->prefix($name) . "/$control") . "/pg_haops--$versions.sql";
+}
+
+# Makes CREATE EXTENSION pg_haops VERSION '$version' create that commit's catalog.
+sub offer_script
+{
+	my ($self, $name, $version, $commit) = @_;
+	my $script = HaBackup::read_file("$ENV{HAOPS_RELEASED}/$commit.sql");
+
+	# The install script of 1.1 refuses any other library.
+	$script =~ s/(pg_haops[.]version', true[)] IS DISTINCT FROM) '1[.]1'/$1 '$NEW_VERSION'/;
+	HaBackup::write_file($self->script_path($name, $version), $script);
 	return;
 }
 

@@ -12,11 +12,14 @@ BEGIN
 		RAISE 'pg_haops is not created with standard_conforming_strings = off' USING HINT =
 			'SET it on in this session.';
 	END IF;
+	-- A newer library is accepted, because an update over several versions runs the scripts of the earlier ones.
 	IF EXISTS (SELECT FROM pg_settings WHERE name = 'pg_haops.state_directory')
-		AND current_setting('pg_haops.version', true) IS DISTINCT FROM '@VERSION@'
+		AND string_to_array(coalesce(current_setting('pg_haops.version', true), '1.0'), '.')::integer[]
+			< string_to_array('@VERSION@', '.')::integer[]
 	THEN
-		RAISE 'pg_haops @VERSION@ is installed, but this server still runs another version' USING
-			ERRCODE = 'object_not_in_prerequisite_state', HINT = 'Run "pg_haops upgrade", or restart the server.';
+		RAISE 'a new version of pg_haops is installed, but this server still runs an older version' USING
+			ERRCODE = 'object_not_in_prerequisite_state',
+			HINT = 'In a cluster, run "pg_haops upgrade". Otherwise, restart the server first.';
 	END IF;
 END
 $$;

@@ -48,11 +48,11 @@ ha_catalog_version(void)
 }
 
 bool
-ha_catalog_is_outdated(void)
+ha_catalog_is_older_than(const char *other)
 {
 	const char *version = ha_catalog_version();
 
-	return version != NULL && strverscmp(version, HA_VERSION) < 0;
+	return version != NULL && strverscmp(version, other) < 0;
 }
 
 void

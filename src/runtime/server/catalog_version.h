@@ -11,7 +11,8 @@
 /* NULL if the extension is not installed. */
 extern char *ha_catalog_version(void);
 
-extern bool ha_catalog_is_outdated(void);
+/* False if the extension is not installed. Code that needs an object names the version that introduced it. */
+extern bool ha_catalog_is_older_than(const char *other);
 
 /* Raises an error that names the remedy if the objects are of the first 1.0 release, or newer than the library. */
 extern void ha_catalog_require_supported(void);

@@ -44,7 +44,7 @@ typedef enum HaDatabaseState
 {
 	HA_DATABASE_NOT_CHECKED,
 	HA_DATABASE_NO_EXTENSION,
-	HA_DATABASE_OUTDATED,
+	HA_DATABASE_OUTDATED, /* the extension is too old to be watched */
 	HA_DATABASE_WATCHED
 } HaDatabaseState;
 

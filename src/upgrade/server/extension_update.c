@@ -131,8 +131,8 @@ ha_extension_update_main(Datum arg)
 	strlcpy(own_job->version, version != NULL ? version : "", sizeof(own_job->version));
 	if (own_job->install)
 		execute(HA_SCHEMA_INSTALL_SQL);
-	else if (own_job->update && ha_catalog_is_outdated())
-		execute("ALTER EXTENSION pg_haops UPDATE TO '" HA_VERSION "'");
+	else if (own_job->update && ha_catalog_is_older_than(HA_VERSION))
+		execute(HA_SCHEMA_UPDATE_SQL);
 	PopActiveSnapshot();
 	CommitTransactionCommand();
 	own_job->done = true;

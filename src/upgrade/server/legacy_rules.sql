@@ -251,106 +251,6 @@ CREATE TRIGGER legacy_yield BEFORE INSERT ON haops.alert_rule
 FOR EACH ROW WHEN (NEW.name IN ('witness_down', 'archive_slow', 'blocks_many') AND NOT NEW.is_default)
 EXECUTE FUNCTION haops_internal.legacy_rule_yield();
 
--- Columns that make sense only together form one part.
-CREATE FUNCTION haops_internal.legacy_rule_parts(rule haops.alert_rule, OUT number integer, OUT columns jsonb,
-	OUT hash text) RETURNS SETOF record
-LANGUAGE sql STABLE STRICT PARALLEL SAFE ROWS 12
-SET search_path = pg_catalog, pg_temp
-SET intervalstyle = postgres
-SET extra_float_digits = 1
-AS $$
-	SELECT p.number::integer, c.columns, left(md5(jsonb_strip_nulls(c.columns)::text), 6)
-	FROM unnest(ARRAY['query', 'databases evaluate_on', 'identified_by', 'inhibited_by equal_labels',
-		'comparison threshold critical_threshold end_threshold unit', 'severity', 'pending_for', 'keep_firing_for',
-		'every', 'summary summary_zh', 'description description_zh', 'remedy']) WITH ORDINALITY AS p (names, number),
-		LATERAL (SELECT jsonb_object_agg(n, to_jsonb(rule) -> n) FROM string_to_table(p.names, ' ') n) AS c (columns)
-$$;
-COMMENT ON FUNCTION haops_internal.legacy_rule_parts(haops.alert_rule) IS 'the parts of a rule, each with a hash';
-
--- Each line has the hashes of a rule's parts as the second 1.0 release shipped them.
-CREATE FUNCTION haops_internal.legacy_rule_merge(stored haops.alert_rule, shipped haops.alert_rule)
-RETURNS haops.alert_rule
-LANGUAGE sql STABLE STRICT PARALLEL SAFE
-SET search_path = pg_catalog, pg_temp
-AS $$
-	SELECT CASE WHEN stored.changed_at IS NULL THEN shipped
-		WHEN bool_or(number = 1) THEN jsonb_populate_record(stored, jsonb_object_agg(c.key, c.value)) ELSE stored END
-	FROM haops_internal.legacy_rule_parts(stored) o JOIN haops_internal.legacy_rule_parts(shipped) n USING (number),
-		jsonb_each(n.columns) c, (VALUES
-		('archive_failing', 'c49e63bd87f04f8345b0807f28f3c3177ab061240001efcdc4c322a0832dc52e955c479c'),
-		('archive_unreadable', '5d23f9bd87f09b206219290c28f3c3177ab0bb8d2901efcdb48afdc5dbd8bcd99b57a02d'),
-		('backup_damaged', 'e9204bbd87f0f6cca049a2c328f3c30c98ffbb8d2901efcdb48afd08b122ff1619d76346'),
-		('backup_disk_full', '092cc7bd87f09b206219290c386baf0c98ff2948a6fc0b6eb48afd8be4ec60273957a02d'),
-		('backup_failing', '074460bd87f09b206243938428f3c30c98ffdd42e201efcdb48afd3ede1bb00145138291'),
-		('backup_hole', 'd790fdbd87f0f344f1b0807f28f3c3177ab0f941b801efcdb48afdbc7bec4c4e54d76346'),
-		('backup_old', '2aeaf8bd87f09b206219290c3b60bc177ab03514eb01efcdb48afd1c78ab588da3138291'),
-		('backup_server_behind', '657c90bd87f09b20624393845418be0c98ff98cf2a01efcdb48afd94c73d95152257a02d'),
-		('backup_server_silent', '44e72cbd87f09b2062b0807f081c5e177ab0f941b830df27b48afddfce2616177657a02d'),
-		('backup_server_stalled', '17c4ecbd87f09b206219290c99914b177ab061240001efcdb48afd27b6cf186a3057a02d'),
-		('cache_hit', 'ed1df5bd87f0421fbcb0807f610e31ffe99b2356b3847563168b30842b9c3433f64a7cd6'),
-		('channel_failing', '897577bd87f0bb3db9b0807f28f3c30c98fff941b8397cc84fa1852b58bbcbf364c9442d'),
-		('channel_unusable', 'a786a81c190cbb3db9b0807f99914b0c98fff941b811338f4fa185d6e1c312cd8a3efb77'),
-		('checkpoints_requested', '3e6a90bd87f04f8345b0807fcdc38c0c98ff00fc2911338f7c0acf347b47861d5ae0a555'),
-		('checksum_failure', 'b05fb31c190c29f03fb0807f28f3c3177ab000fc2930df27b48afd4270f1456e318a23e7'),
-		('commit_hangs', '81dd2cbd87f09b20629bbb1cf61795177ab000fc2911338f422847e2a2fc2133c2d71a93'),
-		('commits_wait', 'ad13fbbd87f09b2062b0807f99914b177ab09cd418a6184142284706b34e31e1ae5a0248'),
-		('connection_limit', 'e0b4e1bd87f0c22f8eb0807f64de7c0c98fff941b801efcd4fa185103752c424770c5955'),
-		('connections_over_200', 'cefffabd87f09b2062b0807f8df44e0c98fff941b811338f4fa18579f294d87ecd0c5955'),
-		('connections_refused', 'a2a4b3bd87f01a6eb1b0807f28f3c3177ab0f941b801efcd4fa185b0a6877247ae1dc129'),
-		('connections_used', '9ed9fa1c190c9b2062b0807f64de7c0c98fff941b801efcd4fa185b9458084db8c0c5955'),
-		('deadlocks', 'b811b1bd87f0421fbcb0807fab49f20c98ff00fc29bb5263168b30b74aa73778451dc129'),
-		('disk_used', '7c39391c190c888495b0807f9a6cf60c98ff00fc29397cc8b48afdb1c43250d6b76d0dfb'),
-		('drill_failed', '4e3f66bd87f09b2062b0807f28f3c3177ab000fc2930df27b48afdd9b1a66beaeba8189b'),
-		('drill_not_tried', '716913bd87f09b206219290c28f3c30c98ff3514eb01efcdb48afd4a62491b25e1a8189b'),
-		('drill_old', 'e174d9bd87f09b206202cfba3b60bc0c98ff3514eb01efcdb48afd9205ef2e2edaa0c0c3'),
-		('forced_vacuum', '916d2bbd87f09b2062cf6b51d83c770c98ff00fc2930df277c0acf40617d96217c4abc1e'),
-		('idle_in_transaction', '0d44bbbd87f0125f52241e765cd5140c98ff00fc29366176c4c3229a3a8f60e47f76ec84'),
-		('invalid_index', 'a6bb16bd87f03a5379b0807f28f3c30c98ff3514eb11338f7c0acf7d291b02fc0d7fd9b1'),
-		('lag_bytes', '08f2bbbd87f01a6eb10176d51b7ef90c98ff5837ad11338f4fa1856559a44590d4d71a93'),
-		('lag_seconds', 'c47fcabd87f01a6eb16b676a77f78e0c98ffbb8d2911338f4fa18501cf1f240022d71a93'),
-		('local_slot_lost', '488fdc1c190c1bfc74b0807f28f3c3177ab000fc2911338fc4c322491e390cc980312fa8'),
-		('local_slot_unread', 'f12f911c190c1bfc74f8466c867fda0c98ff61240001efcdb48afdc3e2b7caaaeb312fa8'),
-		('lock_wait', '932d8ebd87f0125f5258f6ad75713e0c98ff00fc293661764fa18586b5248e070176ec84'),
-		('long_transaction', '955ee2bd87f0125f521dcf30fbde2c0c98ff00fc2911338fb48afd6534b11032d95a2bf5'),
-		('member_down', '101d8fbd87f01a6eb15f6b2b7a82b60c98ff00fc2930df27422847c1f3009061a75a0248'),
-		('member_still_down', '101d8fbd87f01a6eb1b0807f402998177ab000fc2930df274fa185f65ce14a64ad5a0248'),
-		('prepared_transaction', '783200bd87f0a925c3241e76e719bc0c98ff00fc2911338fb48afd631f618a68025a2bf5'),
-		('recipient_refused', '5f521dbd87f0bb3db9b0807f28f3c30c98ff00fc29397cc84fa185d5de518def23ccda82'),
-		('replay_paused', '92cba2bd87f01a6eb1b0807f28f3c30c98fff941b811338f4fa1858edffe805aebd71a93'),
-		('rollbacks', '1362c8bd87f0421fbcb0807f3166950c98ff2948a6bb5263b48afd76b27f5b6e0d1dc129'),
-		('rule_not_evaluated', 'b4b2f5bd87f01a6eb1b0807f28f3c30c98ff2948a611338fb48afdb8e2bf2cc1dfe8bca4'),
-		('samples_stale', 'e11360bd87f0421fbcb0807f8808990c98ff00fc2911338f168b30c690cb7f96679f12f6'),
-		('sequence_ends', 'c3d9bebd87f033b04eb0807f644c310c98ff00fc2930df27a0c400898b83f87d70cec6fc'),
-		('setting_pending', '8505a91c190c9b2062b0807f99914bffe99b00fc2930df277c0acf63a3196643859bae1b'),
-		('settings_drift', '13ee6ebd87f09b2062b0807f28f3c30c98ff2948a611338f7c0acfc889baaa158603b003'),
-		('slot_in_danger', 'aa0cd6bd87f01bfc74105669945b680c98ff00fc2901efcdc4c322872bd3eb20cd312fa8'),
-		('slot_lost', '53d461bd87f01bfc74b0807f99914b177ab000fc2911338fc4c322491e390cc980312fa8'),
-		('slot_unread', 'b68bfebd87f01bfc74589345867fda0c98ff61240001efcdb48afdc3e2b7caaaeb312fa8'),
-		('standby_needs_clone', '749aeabd87f01a6eb1b0807f28f3c3177ab0a14ff811338f4fa185c405324067b874a478'),
-		('standby_no_wal', 'e402b7bd87f01a6eb1a44bb428f3c3177ab0f941b811338f4fa1850c14303adfa85a0248'),
-		('table_bloat', '87f40abd87f020d976b0807fef541f0c98ff0892c711338f8cf5820b813a3b8362debd19'),
-		('temp_bytes', '4850c4bd87f0421fbcb0807f5417faffe99b00fc29bb5263168b308ced0c0adf6c4a7cd6'),
-		('volume_lost', '9852c6bd87f01a6eb1fc0e7a28f3c3177ab09cd41811338f4fa1855b3d2a7d608038f3b1'),
-		('xid_age', 'a1d0efbd87f09b2062b0807f1a3a040c98ff00fc2930df277c0acf62c75f66b9884abc1e')) AS h (name, hashes)
-	WHERE h.name = stored.name AND o.hash = substr(h.hashes, 6 * number - 5, 6)
-$$;
-COMMENT ON FUNCTION haops_internal.legacy_rule_merge(haops.alert_rule, haops.alert_rule) IS
-'a default rule of 1.0 with the new definition of each part that its user has left alone, unless he changed the query';
-
-CREATE FUNCTION haops_internal.legacy_rule_restored() RETURNS trigger
-LANGUAGE plpgsql VOLATILE PARALLEL UNSAFE
-SET search_path = pg_catalog, pg_temp
-AS $$
-BEGIN
-	RETURN coalesce((SELECT haops_internal.legacy_rule_merge(NEW, r) FROM ONLY haops.alert_rule r
-		WHERE r.name = NEW.name AND r.is_default AND r.changed_at IS NULL AND r.query <> NEW.query), NEW);
-END
-$$;
-COMMENT ON FUNCTION haops_internal.legacy_rule_restored() IS 'updates a changed default rule from a dump of 1.0';
-CREATE TRIGGER legacy_restored BEFORE INSERT ON haops.alert_rule
-FOR EACH ROW WHEN (NEW.is_default AND NEW.changed_at IS NOT NULL)
-EXECUTE FUNCTION haops_internal.legacy_rule_restored();
-
 -- Each of these three covered a part of what another rule reports now, so it cannot stand for that rule.
 INSERT INTO haops.alert_rule (is_default, enabled, name, severity, comparison, threshold, unit, pending_for, every,
 	inhibited_by, identified_by, query, summary, description, summary_zh, description_zh) VALUES
@@ -369,8 +269,7 @@ INSERT INTO haops.alert_rule (is_default, enabled, name, severity, comparison, t
 
 GRANT SELECT ON haops_internal.legacy_rule_name TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.legacy_rule_row, haops_internal.legacy_rule_set_severity,
-	haops_internal.legacy_rules_apply, haops_internal.legacy_rule_parts, haops_internal.legacy_rule_merge
-	TO haops_operator;
+	haops_internal.legacy_rules_apply TO haops_operator;
 
 -- For edited versions and copies of 1.0's query of lock_wait.
 CREATE VIEW haops_internal.timed_blocker AS

@@ -1,23 +1,4 @@
--- legacy_views.sql: the columns, relations and functions that only the manual of the first 1.0 release has.
-
-DO $$
-DECLARE
-	old pg_catalog.record;
-BEGIN
-	FOR old IN SELECT * FROM (VALUES
-		('haops.alerts'::regclass, 'told_at', 'notified_at'), ('haops.alerts', 'muted', 'suppressed_by'),
-		('haops.alerts', 'episode', 'alert_id'), ('haops.alert_history', 'episode', 'alert_id'),
-		('haops.alert_history', 'deliveries', 'notifications'), ('haops.blockers', 'held_up', 'blocked'),
-		('haops.lock_tree', 'held_up', 'blocked'), ('haops.lock_waits', 'circle', 'deadlock'),
-		('haops.monitor', 'duty', 'sample'), ('haops.replication_lag', 'heard', 'last_seen'))
-			AS o (view, name, successor)
-	LOOP
-		EXECUTE format('CREATE OR REPLACE VIEW %1$s AS SELECT v.*, v.%3$I AS %2$I FROM (%4$s) v;'
-			'COMMENT ON COLUMN %1$s.%2$I IS ''deprecated name of %3$s''',
-			old.view, old.name, old.successor, rtrim(pg_get_viewdef(old.view), ';'));
-	END LOOP;
-END
-$$;
+-- legacy_views.sql: the relations and functions that only the manual of the first 1.0 release has.
 
 CREATE VIEW haops.roles AS SELECT * FROM haops_internal.role_table();
 COMMENT ON VIEW haops.roles IS 'deprecated: the roles of a member and the transitions between them';

@@ -1,8 +1,8 @@
 -- update_begin.sql: the start of the update script.
 --
 -- The update runs the install script again, as update.sed rewrites it: functions, views and triggers are replaced in
--- place, missing tables are created, and the default rules go into haops_update.default_rule. What that cannot do, such
--- as a new column of a table or another result type of a function, needs a statement in update_changes.sql.
+-- place, missing tables and event triggers are created, and the default rules go into haops_update.default_rule. What
+-- that cannot do, such as a new column of a table or another result type, needs a statement in update_changes.sql.
 
 CREATE SCHEMA haops_update;
 
@@ -66,7 +66,8 @@ END
 $$;
 
 -- What the DBA has granted and revoked. A GRANT in this script would record it as the extension's own, and pg_dump
--- would leave it out from then on. So it is taken back here, and repeated at the end.
+-- would leave it out from then on. So it is taken back here, and repeated at the end. A privilege that another role
+-- than the owner has granted is never the extension's own.
 CREATE UNLOGGED TABLE haops_update.privilege AS
 	SELECT o.kind, o.schema, o.name, o."column", o.identity, a.grantor, a.is_grantable, a.privilege_type, a.place,
 		CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END AS grantee, side.granted
@@ -78,7 +79,8 @@ CREATE UNLOGGED TABLE haops_update.privilege AS
 			WITH ORDINALITY AS a (grantor, grantee, privilege_type, is_grantable, place)
 	WHERE a.grantee <> o.owner AND (a.grantee = 0 OR a.grantee IN (SELECT oid FROM pg_roles)) AND NOT EXISTS (
 		SELECT FROM aclexplode(nullif(coalesce(side.other, d.acl), '{}')) b
-		WHERE (b.grantee, b.privilege_type) = (a.grantee, a.privilege_type) AND b.is_grantable >= a.is_grantable);
+		WHERE (b.grantee, b.privilege_type) = (a.grantee, a.privilege_type) AND b.is_grantable >= a.is_grantable
+			AND CASE WHEN side.granted THEN a.grantor ELSE b.grantor END = o.owner);
 
 SELECT haops_update.run_as(c.owner, format('REVOKE %s %s ON %s %s FROM %s CASCADE', p.privilege_type,
 	'(' || quote_ident(p."column") || ')', p.kind, p.identity, p.grantee))
@@ -114,15 +116,3 @@ $$;
 CREATE UNLOGGED TABLE haops_update.relation_option AS
 	SELECT identity, (SELECT reloptions FROM pg_class WHERE oid = objid) FROM haops_update.object
 	WHERE kind = 'TABLE' AND objsubid = 0;
-
--- The default rules of the second 1.0 release. One that is missing was deleted, and does not come back.
-CREATE UNLOGGED TABLE haops_update.shipped_rule AS SELECT unnest('{
-	archive_failing, archive_unreadable, backup_damaged, backup_disk_full, backup_failing, backup_hole,
-	backup_old, backup_server_behind, backup_server_silent, backup_server_stalled, cache_hit, channel_failing,
-	channel_unusable, checkpoints_requested, checksum_failure, commit_hangs, commits_wait, connection_limit,
-	connections_over_200, connections_refused, connections_used, deadlocks, disk_used, drill_failed,
-	drill_not_tried, drill_old, forced_vacuum, idle_in_transaction, invalid_index, lag_bytes, lag_seconds,
-	local_slot_lost, local_slot_unread, lock_wait, long_transaction, member_down, member_still_down,
-	prepared_transaction, recipient_refused, replay_paused, rollbacks, rule_not_evaluated, samples_stale,
-	sequence_ends, setting_pending, settings_drift, slot_in_danger, slot_lost, slot_unread, standby_needs_clone,
-	standby_no_wal, table_bloat, temp_bytes, volume_lost, xid_age}'::text[]) AS name;

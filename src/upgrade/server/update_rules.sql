@@ -7,13 +7,30 @@ UPDATE haops_update.default_rule SET owner = pg_get_userbyid(10), owner_id = 10;
 ALTER TABLE haops.alert_rule DISABLE TRIGGER written;
 DO $$
 BEGIN
-	EXECUTE format('UPDATE ONLY haops.alert_rule r SET (%s) = (SELECT * FROM haops_internal.legacy_rule_merge(r,'
-		' ROW(d.*)::haops.alert_rule)) FROM haops_update.default_rule d'
+	EXECUTE format('UPDATE ONLY haops.alert_rule r SET (%s) = (SELECT * FROM haops_internal.rule_merge(r,'
+		' ROW(d.*)::haops.alert_rule, ''@LAST_VERSION@'')) FROM haops_update.default_rule d'
 		' WHERE d.name = r.name AND r.is_default AND to_jsonb(r) <> to_jsonb(d)',
 		string_agg(quote_ident(attname), ', ' ORDER BY attnum))
 	FROM pg_attribute WHERE attrelid = 'haops_update.default_rule'::regclass AND attnum > 0;
 END
 $$;
+
+-- A missing rule that the last release had was deleted by the user, and does not come back.
 INSERT INTO haops.alert_rule SELECT * FROM haops_update.default_rule
-WHERE name NOT IN (TABLE haops_update.shipped_rule) ON CONFLICT DO NOTHING;
+WHERE name NOT IN (SELECT name FROM haops_internal.released_rule WHERE version = '@LAST_VERSION@')
+ON CONFLICT DO NOTHING;
 ALTER TABLE haops.alert_rule ENABLE ALWAYS TRIGGER written;
+
+DO $$
+DECLARE
+	taken pg_catalog.text;
+BEGIN
+	FOR taken IN SELECT name FROM ONLY haops.alert_rule r JOIN haops_update.default_rule d USING (name)
+		WHERE NOT r.is_default ORDER BY name
+	LOOP
+		RAISE WARNING 'default rule "%" is not installed, because one of your own rules has this name', taken
+			USING HINT =
+				'Your rule is unchanged. To use both, see "Default rules" on the page "Upgrade" of the manual.';
+	END LOOP;
+END
+$$;

@@ -1,8 +1,8 @@
-# Both 1.0 catalogs under this library, and their update: it gives what a fresh install has, and keeps the DBA's work.
-# Needs the script of 8d271808
-# Needs the script of eb54adda
+# Each released catalog under this library, and its update: it gives what a fresh install has, and keeps the DBA's work.
+# Needs the script of all
 use strict;
 use warnings;
+use HaBackup;
 use HaRelease;
 use Test::More;
 
@@ -62,27 +62,56 @@ sub readable
 	return \%error;
 }
 
+# Version 1.0 kept samples in tables. Returns a function that checks them after the update.
+sub store_samples
+{
+	my ($db, $internal, $day) = @_;
+	my $old_costs = "SELECT s.user, calls, total_ms, rows, blocks_hit, blocks_read, blocks_dirtied, temp_blocks,
+		wal_bytes, query FROM haops.statement_activity('3 days') s WHERE queryid = -7";
+
+	$db->do("SELECT $internal.health_take(), $internal.statement_take();
+		INSERT INTO $internal.statement_text VALUES (-7, now(), 'TABLE old');
+		INSERT INTO $internal.statement_sample SELECT at, at - interval '1 min', 10, true, -7, false, 2, 3, 4, 5, 6, 7,
+			8, 9, 10 FROM generate_series(now() - '2 days'::interval, now() - '1 day'::interval, '4 h') at;
+		INSERT INTO $internal.health_sample SELECT now() - interval '$day' + i * interval '1 min', 1, 'epoch', NULL,
+			0, 0, 0, 0, 0, 100 * i, 0 FROM generate_series(1, 3) i");
+	my $samples = $db->do($old_costs);
+	return sub
+	{
+		is($db->do($old_costs), $samples || 'some', 'and samples of statements');
+		is($db->do("SELECT sum(commits) FROM haops_internal.commit_history(now() - interval '$day 1 h',
+			now() - interval '$day -1 h', '1 h')"), 200, 'and of databases');
+	};
+}
+
 is($server->sql('n1', 'SHOW pg_haops.promise; SHOW pg_haops.heartbeat_interval'), "3s\n1s", 'old names of settings');
 $server->sql('n1', 'CREATE ROLE other SUPERUSER; CREATE ROLE app; CREATE ROLE guest; CREATE ROLE reader');
 $server->sql('n1', 'GRANT pg_read_all_data TO reader');
 my $fresh = catalog('fresh', database('fresh', ''));
 cmp_ok(scalar @$fresh, '>', 2000, 'the description of a catalog is complete');
 
-for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
+my @releases = HaRelease::releases('all');
+for my $release (@releases)
 {
-	my ($name, $commit) = @$release;
-	my $first = $name eq 'first';
+	my ($version, $commit) = @$release;
+	my $name = "release_$commit";
+	my $first = $release == $releases[0];
 	my $internal = $first ? 'haops' : 'haops_internal';
 
-	$server->offer_script('n1', $commit);
-	my $db = database($name, "VERSION '1.0'");
+	$server->offer_script('n1', $version, $commit);
+	my $db = database($name, "VERSION '$version'");
+	$db->do('CREATE TEMP TABLE shipped AS SELECT to_jsonb(r) AS rule FROM ONLY haops.alert_rule r');
 	$db->do('CREATE PUBLICATION everything FOR ALL TABLES');
 	is($db->do("SET ROLE other; BEGIN; $update; SELECT current_user; COMMIT"), 'other',
 		"$name: any superuser updates it, also under a publication of all tables");
 	$db->do('DROP PUBLICATION everything');
 	is_deeply(catalog($name, $db), $fresh, 'to what a fresh install has');
+	is($db->do("SELECT name, hashes FROM haops_internal.released_rule WHERE version = '$version' ORDER BY 1"),
+		$db->do('SELECT r.name, string_agg(p.hash, \'\' ORDER BY p.number) FROM shipped,
+			jsonb_populate_record(NULL::haops.alert_rule, rule) r, haops_internal.rule_parts(r) p
+			GROUP BY 1 ORDER BY 1'), 'the recorded hashes are those of its rules') if !$first;
 
-	$db = database("${name}_used", "VERSION '1.0'");
+	$db = database("${name}_used", "VERSION '$version'");
 	$db->do('CREATE EXTENSION pg_stat_statements; CREATE TABLE t (i int UNIQUE); CREATE INDEX ON t (i)');
 	is_deeply([ grep { !$first || !/$update/ } errors($db) ], [], 'before, all works or names the update');
 	like($server->run_ok(qw(pg_haops report --data), $server->data('n1'), '--database', "${name}_used"), qr/t_i_idx/,
@@ -96,7 +125,7 @@ for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
 	$db->do(qq{DELETE FROM haops.alert_rule WHERE name = 'rollbacks';
 		INSERT INTO haops.alert_rule (name, query, changed_at) VALUES ('mine', 'SELECT 5 AS value', now());
 		SELECT haops.silence('1 h', 'why', '{"rule": "disk_used@{[ $first ? '_warning' : '' ]}"}');
-		SELECT $internal.health_take(), $internal.index_usage_take(), $internal.statement_take();
+		SELECT $internal.index_usage_take();
 		INSERT INTO $internal.@{[ $first ? 'alert_episode' : 'alert' ]}
 			VALUES ('a', 'f', 'mine', '{}', 'info', 'resolved', now(), now(), now(), now(), now(), NULL, 2);
 		GRANT USAGE ON SCHEMA haops TO app; GRANT SELECT ON haops.alerts TO app WITH GRANT OPTION;
@@ -115,15 +144,7 @@ for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
 	};
 	my $old_query = $db->do("SELECT query FROM haops.alert_rule WHERE name = 'lock_wait'");
 	my $dumped = $privileges->();
-	my $day = $first ? '2 days' : '1 day';
-	$db->do("INSERT INTO $internal.statement_text VALUES (-7, now(), 'TABLE old');
-		INSERT INTO $internal.statement_sample SELECT at, at - interval '1 min', 10, true, -7, false, 2, 3, 4, 5, 6, 7,
-			8, 9, 10 FROM generate_series(now() - '2 days'::interval, now() - '1 day'::interval, '4 h') at;
-		INSERT INTO $internal.health_sample SELECT now() - interval '$day' + i * interval '1 min', 1, 'epoch', NULL,
-			0, 0, 0, 0, 0, 100 * i, 0 FROM generate_series(1, 3) i");
-	my $old_costs = "SELECT s.user, calls, total_ms, rows, blocks_hit, blocks_read, blocks_dirtied, temp_blocks,
-		wal_bytes, query FROM haops.statement_activity('3 days') s WHERE queryid = -7";
-	my $samples = $db->do($old_costs);
+	my $check_samples = $version eq '1.0' ? store_samples($db, $internal, $first ? '2 days' : '1 day') : sub { };
 	$db->do("BEGIN; $update; ROLLBACK") if !$first;
 	if ($first)
 	{
@@ -148,9 +169,7 @@ for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
 			'mine|warning|||', 'xid_age|warning|500000000|1200000000|{}'), 'own, changed and deleted rules are kept');
 	is($db->do("SELECT id, matchers ->> 'rule', haops.silence('1 h', 'next') FROM haops.silences"), '1|disk_used|2',
 		'and silences');
-	is($db->do($old_costs), $samples || 'some', 'and samples of statements');
-	is($db->do("SELECT sum(commits) FROM haops_internal.commit_history(now() - interval '$day 1 h',
-		now() - interval '$day -1 h', '1 h')"), 200, 'and of databases');
+	$check_samples->();
 	is($db->do('SELECT rule FROM my_history'), 'mine', 'and the history, behind a view of the DBA');
 	is(scalar @$dumped, 8, 'pg_dump had the grants');
 	is_deeply($privileges->(), $dumped, 'and still has them');
@@ -162,4 +181,44 @@ for my $release ([ first => '8d271808' ], [ second => 'eb54adda' ])
 	$db->do("UPDATE pg_extension SET extversion = '9.0' WHERE extname = 'pg_haops'");
 	like($db->error('SELECT haops.inspect()'), qr/has version 9.0, but this server runs/, 'a newer catalog is named');
 }
+
+# The last release and this version may have the same rules, so the test changes them in its copy of the update script.
+subtest 'default rules that differ from those of the last release' => sub
+{
+	my ($version) = @{ $releases[-1] };
+	my $path = $server->script_path('n1', "$version--$HaRelease::NEW_VERSION");
+	my $script = HaBackup::read_file($path);
+	my $db = database('changed_rules', "VERSION '$version'");
+	my $changes = q{
+		UPDATE haops_update.default_rule SET query = query || ' -- new', every = '77 s', pending_for = '66 s';
+		INSERT INTO haops_update.default_rule (is_default, name, query, every)
+		VALUES (true, 'added', 'SELECT 1 AS value -- new', '77 s'), (true, 'taken', 'SELECT 1 AS value', '77 s');};
+
+	ok($script =~ s/^(?=UPDATE haops_update[.]default_rule SET owner)/$changes/m, 'the script is changed');
+	unlink $path;
+	HaBackup::write_file($path, $script);
+	$db->do(q{DELETE FROM haops.alert_rule WHERE name = 'archive_hole';
+		UPDATE haops.alert_rule SET threshold = 77, pending_for = '5 s' WHERE name = 'lock_wait';
+		UPDATE haops.alert_rule SET query = query || ' -- own', every = '9 s' WHERE name = 'cache_hit';
+		INSERT INTO haops.alert_rule (name, query, every) VALUES ('taken', 'SELECT 2 AS value', '9 s');
+		CREATE TEMP TABLE dumped AS SELECT * FROM haops.alert_rule WHERE name IN ('lock_wait', 'taken');
+		RESET client_min_messages});
+	like($db->error($update), qr/\A[^\n]*WARNING: +default rule "taken" is not installed(?!.*WARNING)/s,
+		'an own rule with the name of a new default rule gets a warning');
+
+	my $rules = q{SELECT name, query ~ '-- new$', every, pending_for, threshold = 77 FROM haops.alert_rule
+		WHERE name IN ('added', 'archive_hole', 'cache_hit', 'lock_wait', 'slot_lost', 'taken') ORDER BY 1};
+	my $expected = join "\n", 'added|t|00:01:17|00:00:00|', 'cache_hit|f|00:00:09|' .
+	  $server->session('n1', dbname => 'fresh')->do("SELECT pending_for FROM haops.alert_rule WHERE name = 'cache_hit'")
+	  . '|f', 'lock_wait|t|00:01:17|00:00:05|t', 'slot_lost|t|00:01:17|00:01:06|', 'taken|f|00:00:09|00:00:00|';
+	is($db->do($rules), $expected, 'tuned rules are renewed; edited, own and deleted ones stay as they are');
+
+	$db->do(q{SET client_min_messages = error; ALTER TABLE haops.alert_rule DISABLE TRIGGER written;
+		UPDATE haops.alert_rule SET is_default = true, changed_at = NULL, threshold = threshold + 1, pending_for = '0'
+		WHERE name IN ('lock_wait', 'taken');
+		ALTER TABLE haops.alert_rule ENABLE TRIGGER written; RESET client_min_messages});
+	like($db->error('INSERT INTO haops.alert_rule SELECT (jsonb_populate_record(NULL::haops.alert_rule, to_jsonb(d))).*'
+		. ' FROM dumped d'), qr/WARNING: +your rule "taken" replaces the default rule/, 'so does a restored one');
+	is($db->do($rules), $expected, 'a dump of the last release is restored in the same way');
+};
 done_testing();

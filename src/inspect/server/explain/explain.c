@@ -112,7 +112,7 @@ find_statements(int64 queryid)
 	if (counted->numvals > 0 &&
 		DatumGetObjectId(SPI_getbinval(counted->vals[0], counted->tupdesc, 2, &isnull)) == MyDatabaseId)
 		return counted;
-	if (ha_catalog_is_outdated() || !has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS))
+	if (ha_catalog_is_older_than("1.1") || !has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS))
 		return counted;
 	recorded = read_from(FROM_HISTORY, queryid);
 	return recorded->numvals > 0 ? recorded : counted;

@@ -75,6 +75,7 @@ typedef struct HaJob
 	HaJobClient client; /* whose request it runs; HA_JOB_CLIENT_COUNT = nobody's */
 	bool replied;
 	HaDatabaseState state;
+	bool needs_update; /* the extension is older than the library, which need not stop its jobs */
 	HaUs cpu_us;
 	bool reported[HA_DUTY_COUNT];
 	HaDutyRun report[HA_DUTY_COUNT];

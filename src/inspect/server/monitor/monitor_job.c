@@ -168,8 +168,9 @@ check_database(HaJob *job, Name name)
 	if (strcmp(NameStr(*name), ha_guc_database) != 0)
 		MyProc->roleId = ((Form_pg_database) GETSTRUCT(tuple))->datdba;
 	job->state = ha_catalog_version() == NULL ? HA_DATABASE_NO_EXTENSION :
-		ha_catalog_is_outdated()			  ? HA_DATABASE_OUTDATED :
+		ha_catalog_is_older_than("1.1")		  ? HA_DATABASE_OUTDATED :
 												HA_DATABASE_WATCHED;
+	job->needs_update = ha_catalog_is_older_than(HA_VERSION);
 	CommitTransactionCommand();
 }
 

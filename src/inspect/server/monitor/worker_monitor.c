@@ -60,6 +60,7 @@ typedef struct Place
 	uint32 failures[HA_DUTY_COUNT];
 	NameData name;
 	HaDatabaseState state;
+	bool needs_update;
 	uint32 installs; /* see ha_monitor_installs() */
 	HaUs check_us;
 	HaUs rested_us; /* see ha_job_charge() */
@@ -240,6 +241,8 @@ launch(HaJob *job)
 
 	if (place == NULL)
 		return why;
+	if (job->state != HA_DATABASE_NOT_CHECKED)
+		place->needs_update = job->needs_update;
 	if (job->state != HA_DATABASE_NOT_CHECKED && job->state != place->state)
 	{
 		place->state = job->state;
@@ -364,12 +367,12 @@ serve_all(void)
 		place = list_nth(all, i);
 		serve_clients();
 		serve(place);
-		outdated += of_primary && place->state == HA_DATABASE_OUTDATED;
+		outdated += of_primary && place->needs_update;
 	}
 	pg_atomic_write_u32(&ha_cluster_shmem->outdated_databases, outdated);
 }
 
-/* The name of one that has this version of the extension, our own if possible; or NULL. */
+/* The name of one that is watched, our own if possible; or NULL. */
 static const char *
 any_watched_database(void)
 {
