@@ -10,8 +10,12 @@
 #include "settings/bring.h"
 #include "common/path.h"
 #include "common/process.h"
+#include "pgtools/pgconn.h"
 #include "pgtools/schema.h"
 #include "common/pure/text.h"
+
+#define STANDALONE_VERSION_SQL \
+	"SET exit_on_error = off; SET lock_timeout = '10s'; SET client_min_messages = warning; " HA_SCHEMA_VERSION_SQL
 
 void
 ha_versions_ask(HaReach *reach, const HaStatus *status, HaSet which, HaUs limit_us, HaVersions *versions)
@@ -62,9 +66,69 @@ applies(HaExtensionAction action, const HaDatabase *database)
 	return action != HA_EXTENSION_INSTALL || database->allows_connections;
 }
 
-bool
-ha_versions_visit_databases(HaReach *reach, const HaStatus *leader, HaExtensionAction action, HaDatabaseVisitor visit,
-							void *self, HaFault *fault)
+static void
+report_warning(void *label, const char *text)
+{
+	HaPath lines = ha_path("%s", text);
+
+	for (char *rest = lines.text, *line; (line = strsep(&rest, "\n")) != NULL && line[0] != '\0';)
+	{
+		ha_fault_clean(line);
+		ha_command_say("database %s: %s", (const char *) label, line);
+	}
+}
+
+/* The statements that carry out the action on an extension of this version; NULL if there is nothing to do. */
+static const char *
+change_sql(HaExtensionAction action, const char *version)
+{
+	if (action == HA_EXTENSION_INSTALL)
+		return HA_SCHEMA_INSTALL_SQL;
+	if (action == HA_EXTENSION_UPDATE && version[0] != '\0' && strverscmp(version, HA_VERSION) < 0)
+		return HA_SCHEMA_UPDATE_SQL;
+	return NULL;
+}
+
+/* A standalone server may not have loaded the library, so the program logs in to each database itself. */
+static bool
+visit_standalone(HaReach *reach, HaExtensionAction action, HaDatabaseVisitor visit, void *self, HaFault *fault)
+{
+	const char *application = action == HA_EXTENSION_INSTALL ? "pg_haops install-extension" : "pg_haops upgrade";
+	HaDatabase *databases = ha_databases_list(reach, NULL, fault);
+
+	if (databases == NULL)
+		return false;
+	for (HaDatabase *database = databases; database->oid != 0 && !ha_process_interrupted(); database++)
+	{
+		char version[HA_STATUS_SOFTWARE_SIZE];
+		char nothing[8];
+		HaFault why = {.text = ""};
+		struct pg_conn *conn;
+		bool ok;
+
+		if (!applies(action, database))
+			continue;
+		if (!database->allows_connections)
+		{
+			ha_command_say("database %s: skipped, because it does not accept connections", database->label);
+			continue;
+		}
+		conn = ha_databases_connect(reach, NULL, database->name, application, &why);
+		ha_pgconn_tell_notices(conn, (HaTeller){report_warning, database->label});
+		ok = ha_pgconn_ask_on(conn, STANDALONE_VERSION_SQL, version, sizeof(version), reach->limit_us, &why);
+		if (ok && change_sql(action, version) != NULL)
+			ok = ha_pgconn_ask_on(conn, change_sql(action, version), nothing, sizeof(nothing),
+								  HA_SCHEMA_UPDATE_LIMIT_MS * HA_US_PER_MS, &why);
+		ha_pgconn_close(conn);
+		visit(self, database, ok ? version : NULL, ok ? NULL : &why);
+	}
+	free(databases);
+	return !ha_process_interrupted() || ha_fault(fault, NULL, "interrupted");
+}
+
+static bool
+visit_leader(HaReach *reach, const HaStatus *leader, HaExtensionAction action, HaDatabaseVisitor visit, void *self,
+			 HaFault *fault)
 {
 	static const char *const requests[] = {[HA_EXTENSION_CHECK] = HA_SCHEMA_CHECK,
 										   [HA_EXTENSION_CHECK_WATCHED] = HA_SCHEMA_CHECK,
@@ -98,4 +162,12 @@ ha_versions_visit_databases(HaReach *reach, const HaStatus *leader, HaExtensionA
 	}
 	free(databases);
 	return ok;
+}
+
+bool
+ha_versions_visit_databases(HaReach *reach, const HaStatus *leader, HaExtensionAction action, HaDatabaseVisitor visit,
+							void *self, HaFault *fault)
+{
+	return reach->is_standalone ? visit_standalone(reach, action, visit, self, fault) :
+								  visit_leader(reach, leader, action, visit, self, fault);
 }

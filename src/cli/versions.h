@@ -31,7 +31,10 @@ typedef enum HaExtensionAction
 /* `version` is the extension's before the action, empty if there was none; NULL with `fault` if the action failed. */
 typedef void (*HaDatabaseVisitor)(void *self, const HaDatabase *database, const char *version, const HaFault *fault);
 
-/* Goes through the databases of a leader that runs 1.1 or later. False if they cannot be listed. */
+/*
+ * Goes through the databases of a leader that runs 1.1 or later, or of a standalone server, for which `leader` is
+ * ignored. False if they cannot be listed.
+ */
 extern bool ha_versions_visit_databases(HaReach *reach, const HaStatus *leader, HaExtensionAction action,
 										HaDatabaseVisitor visit, void *self, HaFault *fault);
 

@@ -15,11 +15,15 @@
 #include "common/process.h"
 
 #define INSTALLED_SQL "SELECT default_version FROM pg_available_extensions WHERE name = 'pg_haops'"
+/* The answer is empty if the library is not preloaded. Version 1.0 has no setting that names it. */
+#define RUNNING_SQL \
+	"SELECT coalesce(current_setting('pg_haops.version', true), '1.0') FROM pg_settings" \
+	" WHERE name = 'pg_haops.state_directory'"
 #define POLL_US (100 * HA_US_PER_MS)
 #define OPENING_S 60
 #define POLLS_MAX 50
 
-static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true};
+static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true, .allows_standalone = true};
 static bool dry_run;
 static bool files_only;
 static long wait_s = 600;
@@ -38,7 +42,8 @@ static const HaCommand command = {"upgrade",
 								  "[--dry-run] [OPTION]...",
 								  "Run this once, after installing a new version of pg_haops on all machines. It\n"
 								  "restarts the nodes that run an older one, the leader last and by a switchover.\n"
-								  "Then it updates the extension in every database that has it.",
+								  "Then it updates the extension in every database that has it. On a server outside\n"
+								  "a cluster it restarts nothing, and only updates the extension.",
 								  options,
 								  false,
 								  0};
@@ -173,7 +178,7 @@ report_database(void *failures, const HaDatabase *database, const char *version,
 	*(int *) failures += fault != NULL;
 	if (fault != NULL)
 		ha_command_say("database %s: %s", database->label, fault->text);
-	else if (version[0] != '\0' && strverscmp(version, leader.software) < 0)
+	else if (version[0] != '\0' && strverscmp(version, HA_VERSION) < 0)
 		printf("database %s: the extension %s updated from %s to " HA_VERSION "\n", database->label,
 			   dry_run ? "would be" : "was", version);
 }
@@ -199,18 +204,24 @@ await_login(HaFault *fault)
 }
 
 static bool
-update_databases(HaFault *fault)
+update_extensions(HaFault *fault)
 {
 	int failures = 0;
 
-	if (strcmp(leader.software, HA_VERSION) != 0)
-		return puts("the extension would then be updated in every database that has it") >= 0;
-	if (!await_login(fault) ||
-		!ha_versions_visit_databases(&reach, &leader, dry_run ? HA_EXTENSION_CHECK : HA_EXTENSION_UPDATE,
+	if (!ha_versions_visit_databases(&reach, &leader, dry_run ? HA_EXTENSION_CHECK : HA_EXTENSION_UPDATE,
 									 report_database, &failures, fault))
 		return false;
-	if (failures > 0)
-		return ha_fault(fault, "fix the cause shown above, then run this again", "databases not updated: %d", failures);
+	return failures == 0 ||
+		ha_fault(fault, "fix the cause shown above, then run this again", "databases not updated: %d", failures);
+}
+
+static bool
+update_databases(HaFault *fault)
+{
+	if (strcmp(leader.software, HA_VERSION) != 0)
+		return puts("the extension would then be updated in every database that has it") >= 0;
+	if (!await_login(fault) || !update_extensions(fault))
+		return false;
 
 	/* So that a status right after this names none of them. */
 	for (int i = 0; !dry_run && i < POLLS_MAX; i++)
@@ -223,11 +234,66 @@ update_databases(HaFault *fault)
 	return true;
 }
 
+/* ---- A server outside a cluster ---- */
+
+static bool
+ask_server(const char *sql, char answer[HA_STATUS_SOFTWARE_SIZE], HaFault *fault)
+{
+	if (!ha_databases_ask(&reach, NULL, sql, answer, HA_STATUS_SOFTWARE_SIZE, reach.limit_us, fault))
+		return false;
+	ha_fault_clean(answer);
+	return true;
+}
+
+/* No other server can take over from this one, so its administrator chooses the time of the restart. */
+static bool
+check_server(HaFault *fault)
+{
+	char answer[HA_STATUS_SOFTWARE_SIZE];
+
+	if (!ask_server("SHOW is_superuser", answer, fault))
+		return false;
+	if (strcmp(answer, "on") != 0)
+		return ha_fault(fault, "name one in PGUSER", "only a superuser can update the extension");
+	if (!ask_server(INSTALLED_SQL, answer, fault))
+		return false;
+	if (strcmp(answer, HA_VERSION) != 0)
+		return ha_fault(fault, "install the same version for this server's PostgreSQL, then run this again",
+						"this program is pg_haops " HA_VERSION ", but the server has %s installed",
+						answer[0] != '\0' ? answer : "no version");
+	if (!ask_server(RUNNING_SQL, answer, fault))
+		return false;
+	if (answer[0] == '\0' || strcmp(answer, HA_VERSION) == 0)
+		return true;
+	if (!dry_run)
+		return ha_fault(fault, "restart the server, then run this again", "the server still runs pg_haops %s", answer);
+	printf("the server still runs pg_haops %s: you would have to restart it first\n", answer);
+	return true;
+}
+
+static bool
+upgrade_standalone(HaFault *fault)
+{
+	char in_recovery[HA_STATUS_SOFTWARE_SIZE];
+
+	if (!check_server(fault) || !ask_server("SELECT pg_is_in_recovery()", in_recovery, fault))
+		return false;
+	if (in_recovery[0] == 't')
+		return puts("this server is a standby: run \"pg_haops upgrade\" on its primary to update the extension") >= 0;
+	if (!update_extensions(fault))
+		return false;
+	return puts(dry_run ? "nothing was changed" : "this server and its databases have pg_haops " HA_VERSION) >= 0;
+}
+
+/* ---- The command ---- */
+
 static bool
 upgrade(HaFault *fault)
 {
 	HaSet outdated;
 
+	if (reach.is_standalone)
+		return upgrade_standalone(fault);
 	if (!find_outdated_nodes(&outdated, fault) || (outdated != 0 && !restart_nodes(outdated, fault)) ||
 		!update_databases(fault))
 		return false;

@@ -2,20 +2,11 @@
  * cmd_install_extension.c: `pg_haops install-extension` creates or updates the extension in every database.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/commands.h"
 #include "cli/versions.h"
-#include "common/path.h"
-#include "common/process.h"
-#include "pgtools/pgconn.h"
-#include "pgtools/schema.h"
 
-#define APPLICATION "pg_haops install-extension"
-#define INSTALL_SQL \
-	"SET exit_on_error = off; SET lock_timeout = '10s'; SET client_min_messages = warning; " HA_SCHEMA_VERSION_SQL \
-	"; " HA_SCHEMA_INSTALL_SQL
 #define SERVER_SQL \
 	"SELECT concat(pg_is_in_recovery(), current_setting('is_superuser')::boolean," \
 	" EXISTS (SELECT FROM pg_settings WHERE name = 'pg_stat_statements.max'))"
@@ -54,45 +45,6 @@ report_database(void *failures, const HaDatabase *database, const char *version,
 		printf("database %s: up to date\n", database->label);
 	else
 		printf("database %s: updated from %s\n", database->label, version);
-}
-
-static void
-report_warning(void *label, const char *text)
-{
-	HaPath lines = ha_path("%s", text);
-
-	for (char *rest = lines.text, *line; (line = strsep(&rest, "\n")) != NULL && line[0] != '\0';)
-	{
-		ha_fault_clean(line);
-		ha_command_say("database %s: %s", (const char *) label, line);
-	}
-}
-
-static bool
-install_standalone(int *failures, HaFault *fault)
-{
-	HaDatabase *databases = ha_databases_list(&reach, NULL, fault);
-
-	if (databases == NULL)
-		return false;
-	for (HaDatabase *database = databases; database->oid != 0 && !ha_process_interrupted(); database++)
-	{
-		char version[HA_STATUS_SOFTWARE_SIZE];
-		HaFault why = {.text = ""};
-		struct pg_conn *conn;
-		bool ok;
-
-		if (!database->allows_connections)
-			continue;
-		conn = ha_databases_connect(&reach, NULL, database->name, APPLICATION, &why);
-		ha_pgconn_tell_notices(conn, (HaTeller){report_warning, database->label});
-		ok = ha_pgconn_ask_on(conn, INSTALL_SQL, version, sizeof(version), HA_SCHEMA_UPDATE_LIMIT_MS * HA_US_PER_MS,
-							  &why);
-		ha_pgconn_close(conn);
-		report_database(failures, database, version, ok ? NULL : &why);
-	}
-	free(databases);
-	return !ha_process_interrupted() || ha_fault(fault, NULL, "interrupted");
 }
 
 /* A node with an older library would evaluate no rules over the new extension. */
@@ -134,9 +86,7 @@ install(HaFault *fault)
 		return ha_fault(fault, "run this on the primary", "the server is a standby");
 	if (reach.is_standalone && facts[IS_SUPERUSER] != 't')
 		return ha_fault(fault, "name one in PGUSER", "only a superuser can create the extension");
-	if (reach.is_standalone ?
-			!install_standalone(&failures, fault) :
-			!ha_versions_visit_databases(&reach, &leader, HA_EXTENSION_INSTALL, report_database, &failures, fault))
+	if (!ha_versions_visit_databases(&reach, &leader, HA_EXTENSION_INSTALL, report_database, &failures, fault))
 		return false;
 	if (facts[HAS_STATEMENTS] != 't')
 		ha_command_say(

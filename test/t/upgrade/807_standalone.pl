@@ -1,0 +1,56 @@
+# pg_haops upgrade on a primary and a standby outside a cluster, with and without the preloaded library.
+# Needs the build of rolling
+use strict;
+use warnings;
+use HaRelease;
+use Test::More;
+
+(my $old, $HaRelease::COMMIT) = @{ (HaRelease::releases('rolling'))[-1] };
+my $new = $HaRelease::NEW_VERSION;
+my $servers = HaRelease->plain(options => "shared_preload_libraries = 'pg_haops'\npg_haops.monitor = off");
+my $version = "SELECT extversion FROM pg_extension WHERE extname = 'pg_haops'";
+
+sub versions
+{
+	return join ' ', map { $servers->session('n1', dbname => $_)->do($version) || '-' } qw(postgres shop plain);
+}
+
+$servers->sql('n1', $_) for 'CREATE DATABASE shop', 'CREATE DATABASE plain', 'CREATE ROLE app LOGIN',
+  'CREATE DATABASE closed ALLOW_CONNECTIONS false', 'CREATE EXTENSION pg_haops';
+$servers->session('n1', dbname => 'shop')->do('CREATE EXTENSION pg_haops');
+$servers->plain_standby('n2', 'n1');
+
+like($servers->command('n1', 'upgrade'), qr/^1 .*this program is pg_haops $new, but the server has $old installed/s,
+	'the new version must be installed for the server');
+$servers->install(qw(n1 n2));
+my $postmaster = $servers->postmaster('n1');
+like($servers->command('n1', 'upgrade'), qr/^1 .*still runs pg_haops $old.*restart the server/s,
+	'a server with the old library must be restarted');
+like($servers->command('n1', qw(upgrade --dry-run)), qr/^0 .*restart it first.*shop: the extension would be updated/s,
+	'a dry run shows both steps');
+is(versions() . ' ' . $servers->postmaster('n1'), "$old $old - $postmaster", 'and nothing has changed');
+
+$servers->stop('n2');
+$servers->start('n2');
+like($servers->command('n2', 'upgrade'), qr/^0 this server is a standby/, 'a standby refers to its primary');
+
+$servers->stop('n1');
+$servers->start('n1');
+{
+	local $ENV{PGUSER} = 'app';
+	like($servers->command('n1', 'upgrade'), qr/^1 .*only a superuser/s, 'an ordinary role is refused');
+}
+my $shop = $servers->session('n1', dbname => 'shop');
+$shop->do('CREATE SCHEMA haops_update');    # The update needs this name for itself.
+like($servers->command('n1', 'upgrade'), qr/^1 .*postgres: the extension was updated.*database shop: .*not updated: 1/s,
+	'a database that fails does not stop the others');
+is(versions(), "$new $old -", 'and keeps its version');
+$shop->do('DROP SCHEMA haops_update');
+
+$servers->sql('n1', 'ALTER SYSTEM SET shared_preload_libraries = pg_stat_statements');
+$servers->stop('n1');
+$servers->start('n1');
+like($servers->command('n1', 'upgrade'), qr/^0 database shop: the extension was updated from $old.*closed: skipped/s,
+	'a second run does the rest, also without the preloaded library');
+is(versions(), "$new $new -", 'a database without the extension does not get it');
+done_testing();
