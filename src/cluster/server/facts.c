@@ -107,6 +107,16 @@ receiver_alive(bool locked)
 	return locked ? pid != 0 && ha_process_alive(pid) : state != WALRCV_STOPPED || pid != 0;
 }
 
+/*
+ * Orders without an upstream are carried out only when the receiver is gone. The startup process can read them and then
+ * hang before it stops the receiver, for instance in the log.
+ */
+static bool
+receiver_lingers(const HaOrders *orders)
+{
+	return orders->upstream == 0 && receiver_alive(false);
+}
+
 bool
 ha_facts_orders_read(uint32_t orders_number)
 {
@@ -350,7 +360,7 @@ read_standby(HaPg *pg, const HaOrders *orders, const HaNode *node)
 	pg_memory_barrier();
 	pg->receiver_running = alive;
 	pg->receiving = alive || orders->upstream != 0 || !(in_force || locked);
-	pg_atomic_write_u32(&ha_replication_shmem->orders_in_force, in_force);
+	pg_atomic_write_u32(&ha_replication_shmem->orders_in_force, in_force && !receiver_lingers(orders));
 	at_end = read_to_the_end(!alive && in_force && (orders->upstream == 0 || orders->archive), orders->number);
 	pg->settled = !pg->receiving && at_end;
 	pg_memory_barrier();

@@ -85,7 +85,7 @@ look_at_receivers(bool wanted, HaUs now_us)
 	else if (!locked && wanted && !in_force && now_us - since_us >= PATIENCE_US && move_passfile(true))
 	{
 		pg_atomic_write_u32(&ha_replication_shmem->receivers_locked, 1);
-		ha_shmem_log(HA_SEVERITY_INFO, "recovery does not read its configuration: WAL receivers are locked out");
+		ha_shmem_log(HA_SEVERITY_INFO, "recovery has not applied its configuration: WAL receivers are locked out");
 	}
 }
 

@@ -11,8 +11,9 @@
  *
  * The startup process may be busy with something that nobody can cancel: a restore_command that hangs, a long record.
  * Then it does not know that it must start no WAL receiver (R13), and the member could not vote. So the receivers'
- * password is put away until it knows: a receiver that is started all the same can log in nowhere. And a receiver that
- * was told to end, and has not after ten seconds, is killed: it could write more WAL after the vote.
+ * password is put away until it knows and has stopped its receiver: one that is started all the same can log in
+ * nowhere. And a receiver that was told to end, and has not after ten seconds, is killed: it could write more WAL after
+ * the vote.
  */
 #ifndef HA_REPLICATION_SERVER_REPLAY_H
 #define HA_REPLICATION_SERVER_REPLAY_H

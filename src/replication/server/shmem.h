@@ -130,7 +130,7 @@ typedef struct HaReplicationShmem
 	pg_atomic_uint32 backup_slot;		/* 1 = a backup server has one; by the same */
 	pg_atomic_uint32 slot_copy_useless; /* 1 = one is missing or lacks its WAL; by the maintenance worker */
 
-	pg_atomic_uint32 orders_in_force;  /* 1 = recovery has read the present orders */
+	pg_atomic_uint32 orders_in_force;  /* 1 = recovery has read the present orders, and no unwanted receiver is left */
 	pg_atomic_uint32 receivers_locked; /* 1 = no new WAL receiver can log in anywhere (replay.h) */
 	pg_atomic_uint32 replay_wanted;	   /* 1 = this member waits for the end of its replay (replay.h) */
 } HaReplicationShmem;
