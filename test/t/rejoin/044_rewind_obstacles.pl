@@ -18,6 +18,10 @@ $cluster->until_streaming('n2', 'n1');
 kill 'STOP', $cluster->sql('n1', 'SELECT pid FROM pg_stat_replication');
 $cluster->sql('n1', 'CREATE TABLE discarded ()');
 $cluster->power_off('n1');
+
+# A rewind leaves an unchanged file of template0 alone, but a clone writes it anew.
+my $unchanged = "$dir/n1/base/4/2609";
+utime(1, 1, $unchanged) or die $!;
 $cluster->until_writable(undef, 'n2');
 
 # One path, and another directory for each member.
@@ -32,7 +36,8 @@ ok($cluster->until_true(sub { $cluster->sql('n2', "SELECT fires FROM haops.previ
 	'the rule'), 'so does an alert');
 symlink "$dir/space1", "$dir/n1/pgsql_tmp_space";
 $cluster->until_streaming('n1', 'n2');
-unlike($cluster->log_of('n1'), qr/clon/, 'the rewind goes on');
+unlike($cluster->log_of('n1'), qr/(?<!its rewind or )clon/, 'the rewind goes on');
+is((stat $unchanged)[9], 1, 'and keeps the files that have not changed');
 is(scalar(() = glob "$dir/n1/pg_tblspc/*"), 1, 'E39: and leaves no link of a dropped tablespace');
 
 undef $cluster;
