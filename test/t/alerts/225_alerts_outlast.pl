@@ -61,7 +61,7 @@ comes(qr/closed: .*damaged page/, 'but ends with its database, among hundreds');
 $story->sql($_) for 'CREATE TABLE b AS SELECT generate_series(1, 1000) AS i', 'ANALYZE b',
   "UPDATE pg_class SET relpages = 200000 WHERE oid = 'b'::regclass";
 enable('table_bloat', 'threshold = 30');
-comes(qr/public.b is bloat/, 'bloat');
+comes(qr/public.b in database postgres is bloat/, 'bloat');
 $story->sql('ALTER TABLE b ADD COLUMN note text');
 ok($story->until_sql("SELECT count(*) FROM haops.alerts WHERE rule = 'table_bloat' AND state = 'unknown'", 'unknown'),
 	'is not mended by a new column');
