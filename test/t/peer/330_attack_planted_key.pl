@@ -33,15 +33,20 @@ for my $name ('n1', 'n2')
 }
 restart('n2', 'n1');
 $cluster->until_true(sub { !($cluster->run('psql', '-Xw', '-c', 'SELECT', $login))[0] }, 'his password counts');
-my $thief = $cluster->spawn('thief', 'psql', '-Xw', '-c', 'SELECT', "$login options='-c post_auth_delay=3'");
-my $pid = $cluster->until_true(sub { (`ps -eo pid,args` =~ /(\d+) postgres: story: $role postgres \S+ startup/)[0] },
+
+# A standby reloads some time after it has begun to stream, and that signal would end the thief's delay.
+$cluster->until_true(sub { $cluster->sql('n2', 'SHOW primary_conninfo') ne '' }, 'n2 has reloaded');
+my $thief = $cluster->spawn('thief', 'psql', '-Xw', '-c', 'SELECT', "$login options='-c post_auth_delay=100'");
+my $postmaster = $cluster->postmaster('n2');
+my $pid = $cluster->until_true(
+	sub { (`ps -o pid=,args= --ppid $postmaster` =~ /(\d+) postgres: story: $role postgres \S+ startup/)[0] },
 	'he hides');
 kill 'STOP', $pid;    # any signal would end his delay
 unlink $cluster->state_file('n1', 'key.next') or die $!;
 restart('n1');
 $cluster->run_ok('pg_haops', 'rotate-key', '--data', $cluster->data('n1'));
 kill 'CONT', $pid;
-$cluster->until_true(sub { !$cluster->lives($thief) }, 'his login has ended');
+$cluster->until_true(sub { kill 'HUP', $pid; !$cluster->lives($thief) }, 'his login has ended');
 like($cluster->log_of('thief'), qr/has begun during this login/, 'he is refused');
 
 undef $cluster;
