@@ -26,7 +26,7 @@ my $plain = BareCluster->new(topology => '2', label => 'plain', port => $option{
 	settings => "synchronous_standby_names = '*'\nshared_preload_libraries = 'pg_stat_statements'");
 my %result;
 
-END { local $? = $?; $_ && $_->remove for $ours, $plain }
+END { local $? = 0; $_ && $_->remove for $ours, $plain }
 local @SIG{qw(INT TERM)} = (sub { exit 130 }) x 2;
 
 sub rounded { my ($number) = @_; return sprintf('%.3f', $number) + 0 }

@@ -14,7 +14,8 @@ use Time::HiRes ();
 
 my @all;
 
-END { local $? = $?; $_->stop for grep { $_->{owner} == $$ } @all }
+# "local" restores the exit status. With $? on the right side, it would restore 0.
+END { local $? = 0; $_->stop for grep { $_->{owner} == $$ } @all }
 
 # dir, ports (six); tls: a folder with ca.crt, server.crt and server.key; options for etcd;
 # host, and a prefix for commands, if not on loopback or as this user.

@@ -11,7 +11,7 @@ my $etcd = HaEtcd->new(dir => $dir, ports => [ map { HaOps::free_port() } 1 .. 6
 my $cluster = HaOps->plain;
 my %patroni;
 
-END { local $? = $?; kill 'KILL', $_ for values %patroni }
+END { local $? = 0; kill 'KILL', $_ for values %patroni }
 
 sub start_patroni
 {
