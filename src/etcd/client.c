@@ -305,6 +305,8 @@ ha_etcd_used_percent(HaEtcd *etcd)
 	double used = metric(page, "\netcd_mvcc_db_total_size_in_bytes ");
 	double quota = metric(page, "\netcd_server_quota_backend_bytes ");
 
+	if (page == NULL)
+		return -1;
 	free(page);
 	return !(used > 0 && quota > 0) ? 0 : used < quota ? (int) (100 * (used / quota)) : 100;
 }

@@ -40,7 +40,7 @@ extern char *ha_etcd_get_page(HaEtcd *etcd, const char *path);
 /* Lets the next request begin with another endpoint, which keeps all connections and the token alive. */
 extern void ha_etcd_rotate(HaEtcd *etcd);
 
-/* How much of its quota the database takes; 0 if etcd does not say. */
+/* How much of its quota the database takes; 0 if the metrics do not say, and -1 if they could not be read. */
 extern int ha_etcd_used_percent(HaEtcd *etcd);
 
 #endif

@@ -161,6 +161,17 @@ send_health(void)
 
 /* ---- Work ---- */
 
+/* A failed read keeps the last figure and is repeated soon, because a busy etcd may well be a full one. */
+static void
+check_quota(HaUs now_us)
+{
+	int percent = ha_etcd_used_percent(&relay.etcd);
+
+	if (percent >= 0)
+		relay.used_percent = percent;
+	relay.quota_us = now_us + (percent < 0 || percent >= FULL_PERCENT ? PUBLISH_US : QUOTA_US);
+}
+
 static void
 publish(const HaStatus *status)
 {
@@ -176,10 +187,7 @@ publish(const HaStatus *status)
 		relay.publish_us = relay.arbiter.reachable ? now_us + PUBLISH_US : 0;
 	}
 	if (now_us >= relay.quota_us)
-	{
-		relay.used_percent = ha_etcd_used_percent(&relay.etcd);
-		relay.quota_us = now_us + (relay.used_percent >= FULL_PERCENT ? PUBLISH_US : QUOTA_US);
-	}
+		check_quota(now_us);
 }
 
 /* `fresh`: a message has just tried etcd. */
