@@ -63,7 +63,9 @@ sub start
 	my $end = time + 60;
 
 	$self->spawn($_) for grep { !$self->{pid}{$_} } 0 .. 2;
-	while (!eval { $self->ctl(qw(get x --command-timeout=1s)); 1 })
+
+	# Each attempt gets more time, because TLS and a login can take over a second on a busy machine.
+	for (my $seconds = 1; !eval { $self->ctl(qw(get x), "--command-timeout=${seconds}s"); 1 }; $seconds++)
 	{
 		croak "etcd does not start: $@" if time > $end;
 		Time::HiRes::sleep(0.1);

@@ -23,7 +23,7 @@ HaOps->run_ok('sh', '-ec', "cd $dir; echo subjectAltName=IP:127.0.0.1 >names; op
 	. ' openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=authority -keyout ca.key -out ca.crt');
 certify($_, 2) for qw(server client);
 my $etcd = HaEtcd->new(dir => $dir, ports => [ map { HaOps::free_port() } 1 .. 6 ], tls => $dir,
-	options => ['--quota-backend-bytes=4000000']);
+	options => ['--quota-backend-bytes=16000000']);
 $etcd->require_login('shop', 'SECRET');
 my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 1);
 my $writer = HaWriter->new($cluster);
@@ -87,7 +87,9 @@ like(haops('status'), qr/^3 /, 'the cluster is not ready then');
 kill 'KILL', relay_of('n2');
 $cluster->until_ready('n1');
 
-$etcd->ctl(qw(put filler), 'x' x 100_000) while ($etcd->statuses)[0]{dbSize} < 3_400_000;
+# The members' files grow apart, in steps of up to 1 MB. All must end between 80% and 100% of the quota.
+$etcd->ctl(qw(put filler), 'x' x 100_000) for 1 .. 90;
+$etcd->ctl(qw(put filler), 'x' x 100_000) while grep { $_->{dbSize} < 13_000_000 } $etcd->statuses;
 kill 'KILL', relay_of('n1');
 until_reported('doctor', 'takes \d+% of the quota');
 1 while eval { $etcd->ctl(qw(put filler), 'x' x 100_000) };
