@@ -6,6 +6,7 @@ use warnings;
 use Getopt::Long;
 use HaAlerts;
 use JSON::PP;
+use List::Util qw(sum0);
 use Time::HiRes ();
 
 use constant CARD_LIMIT_S => 2;
@@ -17,7 +18,7 @@ my %option = (runs => 20, tables => 0, seconds => 300);
 GetOptions(\%option, 'runs=i', 'tables=i', 'seconds=i', 'json') or exit 2;
 my $what = shift @ARGV // '';
 die "usage: see bench/alerts\n"
-	if $what !~ /^(?:card|rules)$/ || @ARGV || grep { !/^\d+$/ } @option{qw(runs tables seconds)};
+	if $what !~ /^(?:card|rules)$/ || @ARGV || $option{runs} < 1 || grep { !/^\d+$/ } @option{qw(runs tables seconds)};
 
 sub median { my @sorted = sort { $a <=> $b } @_; return $sorted[ $#sorted / 2 ] }
 
@@ -88,10 +89,12 @@ sub measure_rules
 	$cluster->sql('n1', 'ANALYZE') if $option{tables} > 0;
 	$story->until_sql('SELECT count(DISTINCT rule) = (SELECT count(*) FROM haops.alert_rule WHERE enabled)
 		FROM haops.alert_evaluation', 'each rule was evaluated', 300);
-	my $pid = $cluster->sql('n1', "SELECT pid FROM pg_stat_activity WHERE backend_type = 'pg_haops alerts'");
-	my ($before, $began) = (cpu_s($pid), Time::HiRes::time());
+	my @pids = split ' ', $cluster->sql('n1', "SELECT pid FROM pg_stat_activity
+		WHERE backend_type IN ('pg_haops alerts', 'pg_haops rules')");
+	die "bench: the alerts worker or the rules worker does not run\n" if @pids < 2;
+	my ($before, $began) = (sum0(map { cpu_s($_) } @pids), Time::HiRes::time());
 	select(undef, undef, undef, $option{seconds});
-	my $percent = (cpu_s($pid) - $before) / (Time::HiRes::time() - $began) * 100;
+	my $percent = (sum0(map { cpu_s($_) } @pids) - $before) / (Time::HiRes::time() - $began) * 100;
 	return (tables => $option{tables},
 		rules => $cluster->sql('n1', 'SELECT count(*) FROM haops.alert_rule WHERE enabled'),
 		not_known => $cluster->sql('n1', 'SELECT count(*) FROM haops.alert_evaluation WHERE NOT known'),

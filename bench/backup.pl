@@ -10,6 +10,7 @@ use Time::HiRes qw(time);
 my ($gb, $rounds, $seconds, $only, $json) = (10, 3, 5, '');
 GetOptions('gb=f' => \$gb, 'rounds=i' => \$rounds, 'seconds=i' => \$seconds, 'only=s' => \$only, json => \$json)
   or exit 2;
+die "usage: see bench/backup\n" if @ARGV || $only !~ /^(?:speed|copy|increment|cost)?$/;
 my ($major) = `postgres --version` =~ /(\d+)/;
 my $cluster = HaOps->new(nodes => 1, options => "max_wal_size = 1GB\nwal_keep_size = 256MB\narchive_mode = on\n"
 	  . "archive_command = 'test ! -e \$HAOPS_STAND_INS/archiving || pgbackrest --config=\$HAOPS_STAND_INS/rest.conf"

@@ -30,6 +30,8 @@ checkpoint_timeout = 1h
 max_locks_per_transaction = 256
 CONF
 
+my $errors = 0;
+
 sub say_error { print STDERR @_, "\n"; return }
 
 #
@@ -109,9 +111,13 @@ sub ask
 	$session->begin("SELECT count(q) || ' ' || extract(epoch FROM clock_timestamp() - statement_timestamp()) * 1000
 		FROM ($query OFFSET 0) AS q");
 	my ($rows, $took_ms) = split ' ', $session->answer;
-	if ($session->{error} ne '')
+	if ($session->{error} =~ /^(?:ERROR|FATAL|PANIC):/m)
 	{
-		say_error($session->{error}) unless $session->{error} =~ /statement timeout/;
+		if ($session->{error} !~ /statement timeout/)
+		{
+			say_error($session->{error});
+			$errors++;
+		}
 		$session->close;
 		return;
 	}
@@ -188,6 +194,7 @@ sub ratio
 	return defined $best && $figure->{$ours}{ms} ? (sprintf('%.1f', $best / $figure->{$ours}{ms}) + 0) : ();
 }
 
+die "usage: see bench/catalog\n" if grep { !$source{$_} } split /,/, $option{only};
 build();
 $server->sql('n1', 'SELECT haops_internal.index_usage_take()');
 my %figure;
@@ -231,3 +238,4 @@ else
 		  : sprintf("%-32s more than %d s\n", $name, $one->{limit_s});
 	}
 }
+die "catalog: $errors queries failed\n" if $errors;

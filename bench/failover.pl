@@ -326,7 +326,7 @@ for my $new (@clusters)
 }
 my %repair = (rewinds => qr/pg_haops rejoin: rewinding to/, clones => qr/pg_haops rejoin: copied 100 %/);
 my %in_setup = map { $_ => count_logged($repair{$_}) } keys %repair;		# which restarts all members at once
-my (@results, %results_of);
+my (@results, %results_of, $aborted);
 for my $turn (0 .. $option{runs} * @clusters - 1)
 {
 	my $number = 1 + int($turn / @clusters);
@@ -336,6 +336,7 @@ for my $turn (0 .. $option{runs} * @clusters - 1)
 	if (!$result)
 	{
 		say_error("run $number: $@");
+		$aborted = 1;
 		last;
 	}
 	push @{ $cluster->{label} ? $results_of{ $cluster->{label} } //= [] : \@results }, $result;
@@ -379,6 +380,8 @@ else
 	printf("%s: median %.3f s; ours / that %.3f\n", tr/_/ /r, $summary{"${_}_s"}{median}, $summary{"${_}_ratio"})
 		for map { /^(.*_(?:outage|ready))_ratio$/ } sort keys %summary;
 }
-my $good = $summary{failed_over} == $option{runs} && $summary{rejoined} == $option{runs} && $summary{dual_acks} == 0 &&
-	($option{mode} eq 'async' || $summary{lost_acks} == 0);
+
+# The clusters "witness" and "plain" run this build too, so the same guarantees hold for them.
+my @ours = (@results, map { @{ $results_of{$_} // [] } } qw(witness plain));
+my $good = !$aborted && total('dual_acks', @ours) == 0 && ($option{mode} eq 'async' || total('lost_acks', @ours) == 0);
 exit($good ? 0 : 1);

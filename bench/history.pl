@@ -55,6 +55,17 @@ sub start_sessions
 	return @clients;
 }
 
+# Figures that were taken without the load would look good, and mean nothing.
+sub end_clients
+{
+	my ($name, @pids) = @_;
+	my $log = $server->log_of($name);
+
+	die "bench/history: pgbench has failed ($name)\n$log\n" if $log =~ /error:/ || grep { !$server->lives($_) } @pids;
+	kill 'TERM', @pids;
+	return;
+}
+
 # Work that falls due while the workers are stopped is done in their next turn, which counts against them.
 sub throughput_ratios
 {
@@ -80,7 +91,7 @@ sub throughput_ratios
 		push @ratios, $rate{CONT} / $rate{STOP};
 	}
 	kill 'CONT', @workers;
-	kill 'TERM', $load;
+	end_clients('load', $load);
 	return [ map { quantile($_, @ratios) } 0.25, 0.5, 0.75 ];
 }
 
@@ -158,7 +169,7 @@ for my $databases (@counts)
 	@result{qw(sessions statements)} = map { 0 + $_ } split /\|/, $dba->do("SELECT sum(load), count(DISTINCT queryid)
 		FROM haops.session_history(now() - interval '$option{seconds} s', now())");
 	$result{throughput_ratio_quartiles} = throughput_ratios();
-	kill 'TERM', @clients;
+	end_clients('sessions', @clients);
 	$result{week_mb} = generate_week($databases);
 	$result{slowest_hour_ms}{$_} = slowest_hour_ms($_) for qw(session_history statement_activity statement_changes);
 	print JSON::PP->new->canonical->encode(\%result), "\n";
