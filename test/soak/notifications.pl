@@ -29,9 +29,8 @@ my $failed = system(qw(valgrind -q --error-exitcode=9 --leak-check=full), "--sho
 	"--errors-for-leak-kinds=$kinds", 'build/soak/notifications', $channels, $wanted);
 my $all = $receiver->counts->{all};
 print "the receiver: $all->{requests} requests, $all->{taken} taken, $all->{refused} refused, $all->{faults} faults\n";
-if ($all->{refused} > 0)
-{
-	my ($one) = grep { !$_->{taken} && !$_->{fault} } $receiver->seen;
-	print "refused: $one->{channel}: $one->{words}\n" if $one;
-}
-exit($failed == 0 ? 0 : 1);
+
+# The receiver counts its own planned faults as refusals too. Any other refusal means that a message was malformed.
+my ($malformed) = grep { !$_->{taken} && !$_->{fault} } $receiver->seen;
+print "refused: $malformed->{channel}: $malformed->{words}\n" if $malformed;
+exit($failed == 0 && $all->{taken} > 0 && !$malformed ? 0 : 1);
