@@ -147,8 +147,7 @@ main(int argc, char **argv)
 	long wanted = argc == 4 ? atol(argv[3]) : 0;
 	bool grew = false;
 
-	if (data < 2 || witnesses < 0 || data + witnesses > CREW_MAX || wanted < WARM_UP + SAMPLE_EVERY ||
-		wanted > 1000000)
+	if (data < 2 || witnesses < 0 || data + witnesses > CREW_MAX || wanted < WARM_UP + SAMPLE_EVERY || wanted > 1000000)
 	{
 		fprintf(stderr, "usage: elections DATA WITNESSES N\n");
 		return 2;
