@@ -13,8 +13,9 @@ my ($STATEMENTS, $SESSIONS) = (500, 100);
 my %option = (databases => '10,100', seconds => 600, pairs => 30);
 GetOptions(\%option, 'databases=s', 'seconds=i', 'pairs=i') or exit 2;
 my @counts = split /,/, $option{databases};
-die "bench/history: each number of databases must divide $SESSIONS\n"
-  if grep { !/^[1-9]\d*$/ || $SESSIONS % $_ } @counts;
+# One pgbench runs the statements of a database, and takes at most 128 scripts.
+die "bench/history: each number of databases must divide $SESSIONS, and be at least 4\n"
+  if grep { !/^[1-9]\d*$/ || $SESSIONS % $_ || $_ < 4 } @counts;
 my ($server, $dba, @connect);
 local $HaOps::DEADLINE = 600 + $option{seconds};
 
