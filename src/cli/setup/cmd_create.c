@@ -20,6 +20,7 @@
 #include "settings/bring.h"
 #include "settings/settings.h"
 #include "settings/setup.h"
+#include "settings/sockets.h"
 #include "member/stamps.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"
@@ -28,6 +29,7 @@
 #include "common/process.h"
 #include "pgtools/login.h"
 #include "cli/setup/advertised.h"
+#include "cli/setup/cmd_create.h"
 #include "cli/etcd_options.h"
 #include "cli/setup/takeover.h"
 #include "etcd/store.h"
@@ -59,6 +61,7 @@ static struct
 	HaOptionList initdb_options;
 	HaEtcdOptions etcd;
 	bool with_etcd;
+	bool restored;
 } given = {.sync = -1};
 
 static HaEtcd etcd;
@@ -444,6 +447,17 @@ write_etcd(const Plan *plan, const HaHard *hard, HaFault *fault)
 		 ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno)));
 }
 
+/* Without --start, an existing server may get its socket directory from the command line of its service. */
+static bool
+choose_sockets(Plan *plan, HaFault *fault)
+{
+	bool is_new = given.initdb || given.restored;
+
+	return !(is_new || given.start) ||
+		ha_sockets_choose(&plan->local, is_new ? HA_SOCKETS_COPIED : HA_SOCKETS_OWN, &plan->wishes, ha_command_teller(),
+						  fault);
+}
+
 static bool
 write_all(Plan *plan, HaFault *fault)
 {
@@ -458,7 +472,7 @@ write_all(Plan *plan, HaFault *fault)
 	ok = ha_setup_role(&plan->local, &plan->key, fault) &&
 		ha_pgdata_control(plan->local.programs, plan->local.data, &plan->control, fault) &&
 		ha_setup_secrets(&plan->local, &plan->key, fault) && ha_settings_hba(&plan->local, &plan->wishes, fault) &&
-		ha_settings_write(&plan->local, &plan->control, &plan->wishes, fault) &&
+		choose_sockets(plan, fault) && ha_settings_write(&plan->local, &plan->control, &plan->wishes, fault) &&
 		ha_settings_end_silence(&plan->local, false, false, fault) &&
 		ha_settings_try_start(&plan->local,
 							  given.no_tls ? "as a member, the server would not start" :
@@ -625,4 +639,11 @@ ha_cmd_create(int argc, char **argv)
 	if (takeover.scope != NULL)
 		ha_takeover_tell_standbys(&takeover, &plan.local, given.peer);
 	return HA_EXIT_OK;
+}
+
+int
+ha_cmd_create_restored(int argc, char **argv)
+{
+	given.restored = true;
+	return ha_cmd_create(argc, argv);
 }

@@ -16,6 +16,7 @@
 #include "rejoin/clone/clone_source.h"
 #include "rejoin/clone/places.h"
 #include "settings/setup.h"
+#include "settings/sockets.h"
 #include "rejoin/clone/suitable.h"
 #include "pgtools/waldump.h"
 #include "common/files.h"
@@ -405,6 +406,17 @@ inherit_web(HaJoin *join, HaAlike alike, HaFault *fault)
 	return ha_alike_web(&alike, &join->wishes, fault);
 }
 
+/* An adopted standby keeps its configuration, and so does a copy whose files lie outside the data directory. */
+static bool
+choose_sockets(HaJoin *join, HaFault *fault)
+{
+	bool is_copied = !join->given->adopt && strcmp(join->local.config, join->local.data) == 0;
+
+	return (join->given->adopt && !join->given->start) ||
+		ha_sockets_choose(&join->local, is_copied ? HA_SOCKETS_COPIED : HA_SOCKETS_OWN, &join->wishes,
+						  ha_command_teller(), fault);
+}
+
 static bool
 write_all(HaJoin *join, HaFault *fault)
 {
@@ -418,7 +430,7 @@ write_all(HaJoin *join, HaFault *fault)
 							   ha_settings_drop_copied(&join->local, ha_command_teller(), fault)) &&
 		ha_setup_secrets(&join->local, &join->contact.key, fault) && write_state(join, fault) &&
 		ha_settings_hba(&join->local, &join->wishes, fault) && inherit_web(join, alike, fault) &&
-		ha_alike_channels(&alike, fault) &&
+		ha_alike_channels(&alike, fault) && choose_sockets(join, fault) &&
 		(join->given->adopt || ha_alike_sockets(&alike, &join->shown, &join->wishes, fault)) &&
 		ha_settings_write(&join->local, &join->control, &join->wishes, fault) &&
 		(join->given->adopt || drop_addresses(join, fault)) &&

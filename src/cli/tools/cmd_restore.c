@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/commands.h"
+#include "cli/setup/cmd_create.h"
 #include "cli/reach.h"
 #include "backup/restore.h"
 #include "peer/address.h"
@@ -205,7 +206,7 @@ create_cluster(int count, char **more)
 
 	for (int i = 0; i < count && used < CREATE_ARGUMENTS_MAX - 1; i++)
 		argv[used++] = more[i];
-	code = ha_cmd_create(used, (char **) argv);
+	code = ha_cmd_create_restored(used, (char **) argv);
 	if (code != HA_EXIT_OK)
 		ha_command_say(ha_files_exists(ha_path("%s/" HA_LOCAL_FOLDER, restore.data.text).text) ?
 						   "the restore is complete, and the cluster is made: go on with pg_haops status --data" :
