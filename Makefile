@@ -385,7 +385,7 @@ test-long:
 
 demo:
 	@demo/run check
-	@test/setup build
+	@demo/setup
 	@PG_CONFIG='$(PG_CONFIG)' demo/build
 	@PG_CONFIG='$(PG_CONFIG)' demo/run
 
