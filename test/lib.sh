@@ -9,6 +9,9 @@
 #
 PG_CONFIG=${PG_CONFIG:-pg_config}
 
+# Debian leaves these directories out of an ordinary user's PATH, but tests run programs such as nft and arping.
+PATH=$PATH:/usr/sbin:/sbin
+
 die()
 {
 	echo "${0##*/}: $*" >&2
@@ -31,6 +34,9 @@ as_server_user()
 {
 	if [ "$(id -u)" -eq 0 ]; then
 		runuser -u "$(server_user)" -- "$@"
+	elif [ -n "${place_passwd:-}" ]; then
+		env LD_PRELOAD=libnss_wrapper.so NSS_WRAPPER_PASSWD="$place_passwd" NSS_WRAPPER_GROUP=/etc/group \
+			USER=postgres LOGNAME=postgres "$@"
 	else
 		"$@"
 	fi
@@ -46,6 +52,17 @@ prefer_memory()
 	[ "$(awk '/^MemAvailable/ { print $2 }' /proc/meminfo)" -gt $((12 * 1024 * 1024)) ] || return 0
 	printf '#!/bin/sh\n' >"$probe" && chmod +x "$probe" && "$probe" 2>/dev/null && export TMPDIR=/dev/shm
 	rm -f "$probe"
+}
+
+# The tests expect that their user, and so initdb's superuser, is named postgres. nss_wrapper gives any user that name.
+place_rename_user()
+{
+	[ -z "$(LD_PRELOAD=libnss_wrapper.so env true 2>&1)" ] || die "nss_wrapper is missing; run test/setup servers"
+	place_passwd=$place/passwd
+	{
+		echo "postgres:x:$(id -u):$(id -g)::$place/work:/bin/sh"
+		awk -F : -v uid="$(id -u)" '$1 != "postgres" && $3 != uid' /etc/passwd
+	} >"$place_passwd"
 }
 
 # Makes the place and sets place, bin (PostgreSQL's programs in it) and pgxs_src (PGXS's test drivers).
@@ -64,6 +81,8 @@ place_make()
 	bin=$place/pg$("$PG_CONFIG" --bindir)
 	if [ "$(id -u)" -eq 0 ]; then
 		chown -R "$(server_user):" "$place"
+	elif [ "$(id -un)" != postgres ]; then
+		place_rename_user
 	fi
 	chmod 755 "$place"
 }
