@@ -36,6 +36,26 @@ configured_mirror()
 		sort | uniq -c | sort -rn | awk 'NR == 1 { print $2 }'
 }
 
+find_mirror()
+{
+	mirror=${PG_HAOPS_MIRROR:-$(configured_mirror)}
+	if [ -z "$mirror" ]; then
+		"$(dirname "${BASH_SOURCE[0]}")/../setup" lists
+		mirror=$(configured_mirror)
+	fi
+	[ -n "$mirror" ] || die "apt is configured for no Debian mirror here; name one in PG_HAOPS_MIRROR"
+}
+
+find_proxy()
+{
+	local proxy
+
+	proxy=$(apt-config shell p Acquire::http::Proxy | sed "s/^p='\(.*\)'$/\1/")
+	if [ -n "$proxy" ] && [ "$proxy" != DIRECT ]; then
+		export http_proxy=$proxy
+	fi
+}
+
 # Unpacks Debian 12's source of PostgreSQL 15 into a new folder, without changing apt's own sources.
 fetch_postgres()
 (
