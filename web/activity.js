@@ -187,8 +187,8 @@ function rankings(answer) {
 		),
 		ranking(
 			'active',
-			answer.active.map(row =>
-				share(row, dotted(row.id || row.query, row.db, row.user, row.app), statementText(row)),
+			answer.active.map((row, i) =>
+				share(row, dotted(row.id || row.query || `#${i}`, row.db, row.user, row.app), statementText(row)),
 			),
 			W.noSessions,
 		),
@@ -238,10 +238,10 @@ window.statements = () => {
 	const answer = focused();
 	if (!answer?.statements) return null;
 	const sampled = answer.statements_period[0] > 0;
-	const row = s =>
+	const row = (s, i) =>
 		h(
 			'tr',
-			{ key: dotted(s.id, s.db, s.user) },
+			{ key: dotted(s.id || `#${i}`, s.db, s.user) },
 			h('td', null, statementText(s), bar(s.share, 'lead')),
 			h('td', null, span(s.mean_ms)),
 			h('td', null, short(s.calls_s)),

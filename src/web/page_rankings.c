@@ -68,12 +68,19 @@ text_of(const Ranking *ranking, const HaActivityRow *row)
 	return ha_page_text(ranking->texts != NULL ? ha_activity_text(ranking->texts, row->id) : NULL);
 }
 
+/* The identifier of a utility statement is a hash of its text, so it would confirm a guess at a password in it. */
+static json_t *
+id_of(const Ranking *ranking, const HaActivityRow *row)
+{
+	return ranking->trusted ? json_sprintf("%lld", (long long) row->id) : json_null();
+}
+
 static json_t *
 of_active(const Ranking *ranking, const HaActivityRow *row)
 {
 	return json_pack("{so so so so so sI}", "id",
-					 row->value[HA_SESSION_NO_QUERY_ID] ? json_null() : json_sprintf("%lld", (long long) row->id),
-					 "query", text_of(ranking, row), "db", ha_page_text(row->label[HA_LABEL_DATABASE]), "user",
+					 row->value[HA_SESSION_NO_QUERY_ID] ? json_null() : id_of(ranking, row), "query",
+					 text_of(ranking, row), "db", ha_page_text(row->label[HA_LABEL_DATABASE]), "user",
 					 private_text(ranking, row->label[HA_LABEL_USER]), "app",
 					 private_text(ranking, row->label[HA_SESSION_APPLICATION]), "seconds",
 					 (json_int_t) row->value[HA_SESSION_SECONDS]);
@@ -85,8 +92,8 @@ of_statement(const Ranking *ranking, const HaActivityRow *row)
 	double calls = (double) row->value[HA_STATEMENT_CALLS];
 	double period_ms = (double) (ranking->result.until_ms - ranking->result.since_ms);
 
-	return json_pack("{so so so so so so sb}", "id", json_sprintf("%lld", (long long) row->id), "query",
-					 text_of(ranking, row), "db", ha_page_text(row->label[HA_LABEL_DATABASE]), "user",
+	return json_pack("{so so so so so so sb}", "id", id_of(ranking, row), "query", text_of(ranking, row), "db",
+					 ha_page_text(row->label[HA_LABEL_DATABASE]), "user",
 					 private_text(ranking, row->label[HA_LABEL_USER]), "mean_ms",
 					 ha_page_number((double) row->value[HA_STATEMENT_TOTAL_NS] / 1e6 / MAX(calls, 1)), "calls_s",
 					 ha_page_number(1000 * calls / MAX(period_ms, 1)), "partial",

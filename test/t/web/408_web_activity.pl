@@ -52,6 +52,8 @@ my $activity = until_document('/activity.json', 'both blockers, and a statement'
 });
 cmp_ok($activity->{blockers}[0]{pid}, '>', 0, 'a stranger gets the process and the table');
 unlike(encode_json($activity), qr/hidden|987654321|"(user|query|client)":"/, 'but no text, name or advisory key');
+is_deeply([ grep { defined $_->{id} } @{ $activity->{statements} }, @{ $activity->{active} } ], [],
+	'and no query identifier, which would confirm a guess at the text');
 is($activity->{chart}{gaps}[0][0], $activity->{chart}{from}, 'the time before the first sample is a gap');
 is_deeply(until_document("/activity.json?$_", $_, sub { 1 })->{blockers}, [], "no blockers with $_")
   for 'member=other', 'from=2020-01-01T00:00Z&to=2020-01-02T00:00Z';
