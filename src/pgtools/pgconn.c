@@ -21,7 +21,7 @@
 	"SET statement_timeout = 0; SET lock_timeout = 0; SET ROLE NONE; SET search_path = pg_catalog, pg_temp;" \
 	" SET default_transaction_read_only = off; SET default_transaction_isolation = 'read committed';" \
 	" SET row_security = on; SET DateStyle = ISO; SET IntervalStyle = postgres; SET standard_conforming_strings = on;" \
-	" SET max_parallel_workers_per_gather = 0; SET extra_float_digits = 1;" \
+	" SET max_parallel_workers_per_gather = 0; SET extra_float_digits = 1; SET quote_all_identifiers = off;" \
 	" SET array_nulls = on; SET transform_null_equals = off; SET plpgsql.extra_errors = 'none'"
 #define SETTLE_TRIES 10
 #define HAS_TRANSACTION_TIMEOUT 170000

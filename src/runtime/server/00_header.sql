@@ -5,6 +5,11 @@
 
 SET LOCAL search_path = pg_catalog, pg_temp;
 
+-- The database's owner may have changed these, and the script must mean the same in every database.
+SET LOCAL quote_all_identifiers = off;
+SET LOCAL array_nulls = on;
+SET LOCAL transform_null_equals = off;
+
 -- Views keep what their backslashes meant here. Functions that have some set this for themselves.
 DO $$
 BEGIN

@@ -50,6 +50,7 @@ static const char *const setting[][2] = {
 	{"DateStyle", "ISO"},
 	{"IntervalStyle", "postgres"},
 	{"standard_conforming_strings", "on"},
+	{"quote_all_identifiers", "off"},
 	{"array_nulls", "on"},
 	{"transform_null_equals", "off"},
 	{"plpgsql.extra_errors", "none"},

@@ -5,6 +5,11 @@
 
 SET LOCAL search_path = pg_catalog, pg_temp;
 
+-- The database's owner may have changed these, and the script must mean the same in every database.
+SET LOCAL quote_all_identifiers = off;
+SET LOCAL array_nulls = on;
+SET LOCAL transform_null_equals = off;
+
 -- Views keep what their backslashes meant here. Functions that have some set this for themselves.
 DO $$
 BEGIN
@@ -174,8 +179,9 @@ CREATE UNLOGGED TABLE haops_update.dependent AS
 	FROM d JOIN pg_proc p ON (p.tableoid, p.oid) = (d.classid, d.objid)
 	WHERE p.prosqlbody IS NOT NULL
 	UNION ALL
-	SELECT t.tgname, (SELECT owner FROM haops_update.context), pg_get_triggerdef(t.oid)
-	FROM d JOIN pg_trigger t ON (t.tableoid, t.oid) = (d.classid, d.objid)
+	-- A trigger's condition can run code when it is defined, so the owner of its table defines it.
+	SELECT t.tgname, c.relowner, regexp_replace(pg_get_triggerdef(t.oid), '^CREATE TRIGGER', 'CREATE OR REPLACE TRIGGER')
+	FROM d JOIN pg_trigger t ON (t.tableoid, t.oid) = (d.classid, d.objid) JOIN pg_class c ON c.oid = t.tgrelid
 	WHERE NOT t.tgisinternal AND t.tgname <> 'written';
 
 -- Default privileges must not open a recreated relation to a role that could not read the old one.

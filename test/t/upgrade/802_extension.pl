@@ -90,6 +90,13 @@ $server->sql('n1', 'GRANT pg_read_all_data TO reader');
 my $fresh = catalog('fresh', database('fresh', ''));
 cmp_ok(scalar @$fresh, '>', 2000, 'the description of a catalog is complete');
 
+# A database's owner can set these for everybody who connects.
+my $hostile_settings = 'SET quote_all_identifiers = on; SET array_nulls = off; SET transform_null_equals = on';
+$server->sql('n1', 'CREATE DATABASE hostile');
+my $hostile = $server->session('n1', dbname => 'hostile');
+$hostile->do("$hostile_settings; CREATE EXTENSION pg_haops; RESET ALL");
+is_deeply(catalog('hostile', $hostile), $fresh, 'settings of the session do not change what is installed');
+
 my @releases = HaRelease::releases('all');
 for my $release (@releases)
 {
@@ -102,9 +109,10 @@ for my $release (@releases)
 	my $db = database($name, "VERSION '$version'");
 	$db->do('CREATE TEMP TABLE shipped AS SELECT to_jsonb(r) AS rule FROM ONLY haops.alert_rule r');
 	$db->do('CREATE PUBLICATION everything FOR ALL TABLES');
+	$db->do($hostile_settings);
 	is($db->do("SET ROLE other; BEGIN; $update; SELECT current_user; COMMIT"), 'other',
 		"$name: any superuser updates it, also under a publication of all tables");
-	$db->do('DROP PUBLICATION everything');
+	$db->do('DROP PUBLICATION everything; RESET ALL');
 	is_deeply(catalog($name, $db), $fresh, 'to what a fresh install has');
 	is($db->do("SELECT name, hashes FROM haops_internal.released_rule WHERE version = '$version' ORDER BY 1"),
 		$db->do('SELECT r.name, string_agg(p.hash, \'\' ORDER BY p.number) FROM shipped,
@@ -137,6 +145,13 @@ for my $release (@releases)
 		CREATE FUNCTION haops.mine() RETURNS int RETURN 1; ALTER VIEW haops.events SET (security_invoker);
 		ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO guest; CREATE MATERIALIZED VIEW frozen
 			AS TABLE haops.alerts});
+
+	# The update fails if it defines this trigger again as another role than its owner.
+	$db->do(q{SET ROLE app; CREATE DOMAIN app.checked AS int CHECK (current_user = 'app');
+		CREATE TABLE app.t (r regclass, c app.checked[]);
+		CREATE TRIGGER own BEFORE UPDATE ON app.t FOR EACH ROW
+		WHEN (NEW.r = 'haops.alert_rule'::regclass AND NEW.c = '{1}'::app.checked[])
+		EXECUTE FUNCTION suppress_redundant_updates_trigger(); RESET ROLE});
 	my $privileges = sub
 	{
 		return [ sort map { s/[(]for_time.*[)]//r } grep { !/haops_internal|frozen|^REVOKE.* guest/ }
