@@ -261,6 +261,10 @@ ha_etcd_call(HaEtcd *etcd, const char *path, json_t *request, HaFault *fault)
 		*fault = best;
 		ha_fault_clean(fault->text);
 		etcd->doublings = (etcd->doublings + 1) % (DOUBLINGS_MAX + 1);
+
+		/* A token holds a Raft index. After a restore etcd waits to reach that index, instead of refusing the token. */
+		if (etcd->doublings == 0)
+			etcd->token[0] = '\0';
 	}
 	if (answer == NULL || ha_clock_boot_us() - began_us >= etcd->timeout_ms * HA_US_PER_MS / 2)
 		etcd->slow_us = ha_clock_boot_us();
