@@ -20,6 +20,8 @@ typedef struct Search
 	bool pruned;		 /* between the fork and there */
 	bool committed;		 /* the same */
 	bool deleted;		 /* or updated, between the checkpoint and there */
+	void (*hear)(void *self, const char *line); /* for the records of the present reading */
+	char unknown[128];							/* the first record that could not be read; empty = none */
 } Search;
 
 /* What follows the words in a line of pg_waldump; empty when they are not there. */
@@ -38,6 +40,45 @@ lsn_after(const char *line, const char *words)
 	unsigned low;
 
 	return sscanf(after(line, words), "%8X/%8X", &high, &low) == 2 ? (HaLsn) high << 32 | low : 0;
+}
+
+static void
+note_unknown(Search *search, const char *line)
+{
+	const char *record = after(line, "desc: ");
+
+	if (search->unknown[0] == '\0')
+		snprintf(search->unknown, sizeof(search->unknown), "%.20s %.100s", line, record);
+}
+
+/* The record types of PostgreSQL 15 to 19 in the resource managers that are read. */
+static bool
+is_known_type(const char *record)
+{
+	static const char known[] =
+		" CHECKPOINT_SHUTDOWN CHECKPOINT_ONLINE"
+		" COMMIT PREPARE ABORT COMMIT_PREPARED ABORT_PREPARED ASSIGNMENT INVALIDATION"
+		" INSERT DELETE UPDATE HOT_UPDATE TRUNCATE HEAP_CONFIRM LOCK INPLACE"
+		" PRUNE PRUNE_ON_ACCESS PRUNE_VACUUM_SCAN PRUNE_VACUUM_CLEANUP VACUUM FREEZE_PAGE VISIBLE MULTI_INSERT"
+		" LOCK_UPDATED NEW_CID REWRITE"
+		" RUNNING_XACTS INVALIDATIONS ";
+	char word[40];
+
+	snprintf(word, sizeof(word), " %.*s ", (int) strcspn(record, " +,"), record);
+	return strstr(known, word) != NULL;
+}
+
+/* A record that is not understood may be one that forbids the rewind. */
+static void
+hear_record(void *self, const char *line)
+{
+	Search *search = self;
+
+	if (strncmp(line, "rmgr: ", strlen("rmgr: ")) != 0)
+		return;
+	if (!is_known_type(after(line, "desc: ")) || lsn_after(line, "lsn: ") == 0)
+		note_unknown(search, line);
+	search->hear(search, line);
 }
 
 static bool
@@ -63,7 +104,11 @@ hear_running(void *self, const char *line)
 	Search *search = self;
 	unsigned xid;
 
-	if (sscanf(after(line, "oldestRunningXid "), "%u", &xid) == 1 && lsn_after(line, "lsn: ") < search->fork)
+	if (strstr(line, "desc: RUNNING_XACTS") == NULL)
+		return;
+	if (sscanf(after(line, "oldestRunningXid "), "%u", &xid) != 1)
+		note_unknown(search, line);
+	else if (lsn_after(line, "lsn: ") < search->fork)
 		search->oldest_xid = xid;
 }
 
@@ -73,11 +118,13 @@ hear_end(void *self, const char *line)
 {
 	Search *search = self;
 	const char *record = after(line, "desc: ");
-	unsigned xid;
+	bool commits = strncmp(record, "COMMIT ", 7) == 0;
+	bool prepared = strncmp(record, "COMMIT_PREPARED ", 16) == 0 || strncmp(record, "ABORT_PREPARED ", 15) == 0;
+	unsigned xid = 0;
 
-	if ((sscanf(record, "COMMIT_PREPARED %u", &xid) == 1 || sscanf(record, "ABORT_PREPARED %u", &xid) == 1 ||
-		 (strncmp(record, "COMMIT ", 7) == 0 && sscanf(after(line, "tx: "), "%u", &xid) == 1)) &&
-		is_older(search, xid))
+	if ((commits || prepared) && sscanf(after(line, commits ? "tx: " : "_PREPARED "), "%u", &xid) != 1)
+		note_unknown(search, line);
+	if (is_older(search, xid))
 		search->ended_xid = xid;
 	search->committed |= strncmp(record, "COMMIT", 6) == 0 && lsn_after(line, "lsn: ") < search->promoted;
 }
@@ -103,7 +150,9 @@ static bool
 read_wal(Search *search, HaLsn from, const char *option, void (*hear)(void *, const char *), HaFault *fault)
 {
 	const HaHints *hints = search->hints;
-	const HaWaldump dump = {hints->local->programs, hints->directory, hints->segment_bytes, hear, search};
+	const HaWaldump dump = {hints->local->programs, hints->directory, hints->segment_bytes, hear_record, search};
+
+	search->hear = hear;
 
 	/* pg_rewind has read what was replayed; the history may name timelines that were never received. */
 	return ha_waldump_follow(&dump, &hints->hard->history, from, 0, option, fault);
@@ -121,12 +170,18 @@ ha_hints_check(const HaHints *hints, const HaDivergence *divergence, HaFault *fa
 	 */
 	if (last != NULL && last->start <= divergence->checkpoint && last->term != 0 && last->term == hints->hard->led_term)
 		return true;
-	if (!read_wal(&search, divergence->checkpoint, "--limit=1", hear_checkpoint, fault) ||
-		!read_wal(&search, search.fork, "--rmgr=Transaction", hear_end, fault) ||
+	if (!read_wal(&search, divergence->checkpoint, "--limit=1", hear_checkpoint, fault))
+		return false;
+	if (search.redo == 0)
+		return ha_fault_lasting(fault, NULL, "could not read the last common checkpoint in the output of pg_waldump");
+	if (!read_wal(&search, search.fork, "--rmgr=Transaction", hear_end, fault) ||
 		(search.committed && !read_wal(&search, search.redo, "--rmgr=Heap", hear_delete, fault)) ||
 		(goes_on && !read_wal(&search, search.redo, "--rmgr=Standby", hear_running, fault)) ||
 		(search.promoted > search.fork && !read_wal(&search, search.fork, "--rmgr=Heap2", hear_prune, fault)))
 		return false;
+	if (search.unknown[0] != '\0')
+		return ha_fault_lasting(fault, NULL, "a rewind may be unsafe, because pg_waldump shows an unknown record: %s",
+								search.unknown);
 	if (goes_on && is_older(&search, search.oldest_xid))
 		search.ended_xid = search.oldest_xid;
 	if (search.pruned || search.deleted)

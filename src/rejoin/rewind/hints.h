@@ -28,7 +28,10 @@ typedef struct HaHints
 	const HaHistory *leader;
 } HaHints;
 
-/* False with a lasting fault when there may be such marks, and with a passing one when pg_waldump can't be run. */
+/*
+ * False with a lasting fault when there may be such marks, or when pg_waldump prints a record that is not understood.
+ * False with a passing one when pg_waldump can't be run.
+ */
 extern bool ha_hints_check(const HaHints *hints, const HaDivergence *divergence, HaFault *fault);
 
 #endif
