@@ -277,15 +277,18 @@ rewind_once(HaRejoin *r)
 	bool ok;
 
 	memset(r->fault, 0, sizeof(*r->fault));
-	if (!has_volumes(r, r->work) || !ha_common_wal_restore(&common, r->fault) ||
-		(!prepared && !prepare_again(r, &rewind)) || !ask_source(r, &from))
+	if (!ha_places_end_isolation(r->work, r->fault) || !has_volumes(r, r->work) ||
+		!ha_common_wal_restore(&common, r->fault) || (!prepared && !prepare_again(r, &rewind)) || !ask_source(r, &from))
 		return false;
 	common.segment_bytes = r->control.segment_bytes;
 	ha_common_wal_keep(&common, &r->leader.config.history, r->marker.checkpoint);
 	rewind.has_wal_from = common.from;
 	rewind.has_wal_until = common.until;
 	r->marker.tries++;
-	ok = ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_WORK) && ha_rewind_run(&rewind, r->work, &divergence, r->fault);
+	ok = ha_rejoin_mark(r, HA_MARKER_REWIND, HA_MARKER_WORK) && ha_places_isolate(r->work, r->fault) &&
+		ha_rewind_run(&rewind, r->work, &divergence, r->fault);
+	if (!ha_places_end_isolation(r->work, r->fault))
+		return false;
 	if (!ok)
 		ha_places_drop_new(r->work, began);
 	if (!ok && !divergence.copying)

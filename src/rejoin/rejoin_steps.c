@@ -250,7 +250,8 @@ clone_copy(HaRejoin *r)
 
 	if (self == NULL || !ha_uuid_equal(&self->incarnation, &r->store.hard.incarnation))
 		return ha_fault(r->fault, "join it again with pg_haops join", "this member is not in the cluster any more");
-	if (!ha_aside_possible(r->local->data, r->fault) || !clear_copy(r, r->fault))
+	if (!ha_aside_possible(r->local->data, r->fault) || !ha_places_end_isolation(r->work, r->fault) ||
+		!clear_copy(r, r->fault))
 		return false;
 	ok = ha_clone_list_tablespaces(&clone, r->fault) && ha_places_map(r->local->data, r->work, &clone, r->fault) &&
 		ha_clone_check(&clone, r->fault) && ha_clone_source_run(&clone, r->fault) &&

@@ -12,12 +12,15 @@
 #include "rejoin/clone/places.h"
 #include "member/stamps.h"
 #include "common/files.h"
+#include "common/path.h"
 #include "common/private.h"
 
 #define WAL "pg_wal"
 #define SPACES "pg_tblspc"
 #define NEW "haops_new"
 #define OLD "haops_old"
+#define REWIND "haops_rewind"
+#define WAL_NAME_DIGITS 24
 
 /* Is called for each place: `link` is what leads there, `place` where it lies. */
 typedef bool (*Act)(const char *link, const char *place, void *self);
@@ -43,7 +46,7 @@ read_place(const char *link, char place[PATH_MAX])
 		place[length] = '\0';
 	}
 	name = strrchr(place, '/');
-	if (name != NULL && name != place && strcmp(name + 1, NEW) == 0)
+	if (name != NULL && name != place && (strcmp(name + 1, NEW) == 0 || strcmp(name + 1, REWIND) == 0))
 		*name = '\0';
 	return true;
 }
@@ -310,13 +313,19 @@ ha_places_forget(HaClone *clone)
 
 /* ---- Changing places ---- */
 
-/* A mounted folder also holds what belongs to the file system. */
+/* A folder may also hold what belongs to the file system, or to people. */
 static bool
 belongs(const char *link, const char *name)
 {
-	return is_wal(link) ?
-		name[0] != '.' && strcmp(name, NEW) != 0 && strcmp(name, OLD) != 0 && strcmp(name, "lost+found") != 0 :
-		strncmp(name, "PG_", 3) == 0;
+	static const char *const in_wal[] = {"archive_status", "summaries", "xlogtemp.", "RECOVERY", "pgsql_tmp"};
+	size_t digits = strspn(name, "0123456789ABCDEF");
+	bool own = digits == WAL_NAME_DIGITS || strncmp(name + digits, ".history", strlen(".history")) == 0;
+
+	if (!is_wal(link))
+		return strncmp(name, "PG_", 3) == 0;
+	for (size_t i = 0; i < sizeof(in_wal) / sizeof(in_wal[0]); i++)
+		own = own || strncmp(name, in_wal[i], strlen(in_wal[i])) == 0;
+	return own;
 }
 
 static bool
@@ -398,4 +407,73 @@ bool
 ha_places_clear(const char *directory, HaFault *fault)
 {
 	return for_each(directory, clear, NULL, fault);
+}
+
+/* ---- During pg_rewind ---- */
+
+static bool
+has_foreign_files(const char *link, const char *place)
+{
+	DIR *dir = opendir(place);
+	const struct dirent *entry;
+	bool found = false;
+
+	while (!found && dir != NULL && (entry = readdir(dir)) != NULL)
+		found = strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 && !belongs(link, entry->d_name);
+	if (dir != NULL)
+		closedir(dir);
+	return found;
+}
+
+/* The text of the link without the folder for pg_rewind. It may differ from the place, and PostgreSQL shows it. */
+static bool
+read_link(const char *link, char text[PATH_MAX])
+{
+	ssize_t length = readlink(link, text, PATH_MAX - 1);
+	char *name;
+
+	text[length > 0 ? length : 0] = '\0';
+	name = strrchr(text, '/');
+	if (name != NULL && strcmp(name + 1, REWIND) == 0)
+		*name = '\0';
+	return length > 0;
+}
+
+static bool
+isolate(const char *link, const char *place, void *self)
+{
+	char folder[PATH_MAX];
+	char text[PATH_MAX];
+
+	(void) self;
+	return !has_foreign_files(link, place) ||
+		(read_link(link, text) && ha_files_path(folder, place, REWIND) && ha_files_make_directory(folder, 0700) &&
+		 move_all(link, place, folder) && lead_to(link, ha_path("%s/" REWIND, text).text));
+}
+
+bool
+ha_places_isolate(const char *directory, HaFault *fault)
+{
+	return for_each(directory, isolate, NULL, fault);
+}
+
+/* The link must be durable before its old target goes. */
+static bool
+end_isolation(const char *link, const char *place, void *self)
+{
+	char folder[PATH_MAX];
+	char text[PATH_MAX];
+
+	(void) self;
+	return ha_files_path(folder, place, REWIND) &&
+		(!ha_files_exists(folder) ||
+		 (read_link(link, text) && move_all(link, folder, place) && lead_to(link, text) &&
+		  ha_files_sync_directory(ha_path("%.*s", (int) (strrchr(link, '/') - link), link).text) &&
+		  ha_files_remove_tree(folder)));
+}
+
+bool
+ha_places_end_isolation(const char *directory, HaFault *fault)
+{
+	return for_each(directory, end_isolation, NULL, fault);
 }

@@ -6,6 +6,7 @@
  *
  *	PLACE/haops_new		what was copied, until it is in its place
  *	PLACE/haops_old		what was there, until the data directory is whole again
+ *	PLACE/haops_rewind	PostgreSQL's own files while pg_rewind runs, if the place also holds others
  *
  * Every step can be repeated after it was cut off. The places are found by the links in `pg_tblspc`, which moves about
  * with the rest (rejoin/aside.h); so the caller names the directory that has it at the moment.
@@ -48,5 +49,12 @@ extern bool ha_places_in(const char *directory, HaFault *fault);
 
 /* Removes what is left in the two folders. */
 extern bool ha_places_clear(const char *directory, HaFault *fault);
+
+/*
+ * E34: pg_rewind removes every file in a place that the leader lacks. So where a place holds more than PostgreSQL's
+ * files, these move into a folder, and the link leads there. The second call undoes that, also after a crash.
+ */
+extern bool ha_places_isolate(const char *directory, HaFault *fault);
+extern bool ha_places_end_isolation(const char *directory, HaFault *fault);
 
 #endif

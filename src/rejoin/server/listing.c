@@ -29,6 +29,17 @@ is_relation_data(const char *path)
 		slash[strspn(slash, "/0123456789.")] == '\0';
 }
 
+/* What people keep in a tablespace's location: "pg_tblspc/16387/dumps/monday.sql". */
+static bool
+is_foreign_in_tablespace(const char *path)
+{
+	const char *slash = strncmp(path, "pg_tblspc/", strlen("pg_tblspc/")) == 0 ?
+		strchr(path + strlen("pg_tblspc/"), '/') :
+		NULL;
+
+	return slash != NULL && strncmp(slash + 1, "PG_", strlen("PG_")) != 0;
+}
+
 static bool
 is_needless(const char *path, bool is_directory)
 {
@@ -39,7 +50,8 @@ is_needless(const char *path, bool is_directory)
 	XLogSegNo segment;
 	XLogRecPtr start;
 
-	if (strncmp(path, HA_ACTIVITY_DIRECTORY "/", strlen(HA_ACTIVITY_DIRECTORY "/")) == 0)
+	if (strncmp(path, HA_ACTIVITY_DIRECTORY "/", strlen(HA_ACTIVITY_DIRECTORY "/")) == 0 ||
+		is_foreign_in_tablespace(path))
 		return true;
 	(void) sscanf(GetConfigOption(HA_RECEIVER_WAL_SETTING, false, false), "%llu-%llu", &from, &until);
 	if (until == HA_RECEIVER_DRY_RUN && !is_directory && is_relation_data(path))

@@ -87,6 +87,8 @@ set_up(void **state)
 	put(SPACE, "PG_14_1/1", "of an older version");
 	put(WAL_ELSEWHERE, SEGMENT, "old");
 	put(WAL_ELSEWHERE, "lost+found/1", "of the file system");
+	put(SPACE, "dumps/monday.sql", "of the DBA");
+	put(WAL_ELSEWHERE, "20270101.dump", "of the DBA");
 	return symlink(path[SPACE], path[OLD_LINK]) == 0 && symlink("../wal", path[OLD_WAL]) == 0 ? 0 : -1;
 }
 
@@ -130,6 +132,7 @@ check_new(void)
 	assert_true(ha_places_clear(path[DATA], &fault));
 	assert_false(has(SPACE, "haops_old/PG_15_1/1", "old") || has(WAL_ELSEWHERE, "haops_old/" SEGMENT, "old"));
 	assert_true(has(WAL_ELSEWHERE, "lost+found/1", "of the file system"));
+	assert_true(has(SPACE, "dumps/monday.sql", "of the DBA") && has(WAL_ELSEWHERE, "20270101.dump", "of the DBA"));
 }
 
 /* Before each single move and after it, the next run completes it. */
@@ -166,12 +169,41 @@ test_cut_off_before_links(void **state)
 	check_new();
 }
 
+static void
+check_isolation_ends(void)
+{
+	char text[PATH_MAX] = "";
+
+	assert_true(ha_places_end_isolation(path[DATA], &fault) && ha_places_end_isolation(path[DATA], &fault));
+	assert_true(has(OLD_LINK, "PG_15_1/1", "old") && has(OLD_LINK, "dumps/monday.sql", "of the DBA"));
+	assert_true(has(OLD_WAL, SEGMENT, "old") && has(OLD_WAL, "20270101.dump", "of the DBA"));
+	assert_true(readlink(path[OLD_WAL], text, sizeof(text) - 1) > 0);
+	assert_string_equal(text, "../wal");
+	assert_false(folder_has(folder_file(&folder, "space/haops_rewind")));
+}
+
+/* pg_rewind sees only PostgreSQL's files, and a run that is cut off before the link changes is undone, too. */
+static void
+test_isolation(void **state)
+{
+	(void) state;
+	assert_true(ha_places_isolate(path[DATA], &fault));
+	assert_true(has(OLD_LINK, "PG_15_1/1", "old") && has(OLD_WAL, SEGMENT, "old"));
+	assert_false(has(OLD_LINK, "dumps/monday.sql", "of the DBA") || has(OLD_WAL, "20270101.dump", "of the DBA"));
+	check_isolation_ends();
+
+	assert_true(ha_places_isolate(path[DATA], &fault));
+	assert_int_equal(unlink(path[OLD_LINK]) + symlink(path[SPACE], path[OLD_LINK]), 0);
+	check_isolation_ends();
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_cut_off, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_cut_off_before_links, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_isolation, set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
