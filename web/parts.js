@@ -19,7 +19,7 @@ function verdict(stale) {
 				: [W.leads(next), now.next.ready ? W.next(next) : W.nextNone(next)];
 	const text = {
 		failover: W.failoverText,
-		no_leader: v.force_member ? W.failoverBlockedText : W.noLeaderText,
+		no_leader: !v.force_member ? W.noLeaderText : v.force_loss_bytes ? W.failoverBlockedText : W.inDoubtText,
 		no_majority: W.noMajorityText,
 		fenced: W.fencedText,
 		stalled: W.stalledText,

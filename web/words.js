@@ -69,6 +69,15 @@ const WORDS = {
 			bold(size(v.force_loss_bytes)),
 			' of WAL.',
 		],
+		inDoubtText: v => [
+			'The other members were stopped before ',
+			bold(v.member),
+			', and may lack its last commits. Start it. If it is lost for good, run ',
+			code('pg_haops failover --force'),
+			' on ',
+			bold(v.force_member),
+			'.',
+		],
 		noLeaderText: v => [
 			'Nobody has taken writes for at least ',
 			bold(span(v.for_ms)),
@@ -303,6 +312,15 @@ const WORDS = {
 			' 将丢失至少 ',
 			bold(size(v.force_loss_bytes)),
 			' 的 WAL。',
+		],
+		inDoubtText: v => [
+			'其他成员先于原主库 ',
+			bold(v.member),
+			' 停止，可能缺少它最后的提交。请启动它。如果它无法恢复，在 ',
+			bold(v.force_member),
+			' 上执行 ',
+			code('pg_haops failover --force'),
+			'。',
 		],
 		noLeaderText: v => [
 			'至少已有 ',

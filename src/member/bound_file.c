@@ -28,6 +28,7 @@ ha_bound_slot_encode(const HaBoundSlot *slot, uint8_t bytes[HA_BOUND_SLOT_SIZE])
 	ha_put_u64(&writer, slot->sequence);
 	ha_put_uuid(&writer, &slot->incarnation);
 	ha_put_loss_bound(&writer, &slot->bound);
+	ha_put_bool(&writer, slot->left_early);
 	ha_put_u32(&crc, ha_checksum_crc32c(bytes, OFFSET_CRC));
 }
 
@@ -43,6 +44,7 @@ ha_bound_slot_decode(const uint8_t bytes[HA_BOUND_SLOT_SIZE], HaBoundSlot *slot)
 	slot->sequence = ha_get_u64(&reader);
 	slot->incarnation = ha_get_uuid(&reader);
 	ha_get_loss_bound(&reader, &slot->bound);
+	slot->left_early = ha_get_bool(&reader);
 	return !reader.bad;
 }
 
@@ -109,16 +111,18 @@ write_ended(HaBoundFile *file)
 }
 
 void
-ha_bound_file_update(HaBoundFile *file, const HaLossBound *bound)
+ha_bound_file_update(HaBoundFile *file, const HaLossBound *bound, bool left_early)
 {
 	const HaLossBound *stored = &file->slot.bound;
 
 	if (file->fd < 0 || !write_ended(file))
 		return;
-	if (file->error == 0 && ha_position_compare(bound->required, stored->required) == 0)
+	if (file->error == 0 && ha_position_compare(bound->required, stored->required) == 0 &&
+		bound->term == stored->term && left_early == file->slot.left_early)
 		return;
 	file->slot.sequence++;
 	file->slot.bound = *bound;
+	file->slot.left_early = left_early;
 	ha_bound_slot_encode(&file->slot, file->bytes);
 	file->request = (struct aiocb){
 		.aio_fildes = file->fd,
@@ -132,14 +136,29 @@ ha_bound_file_update(HaBoundFile *file, const HaLossBound *bound)
 		write_failed(file, errno);
 }
 
-bool
-ha_bound_file_close(HaBoundFile *file)
+static bool
+await_write(HaBoundFile *file)
 {
 	const struct aiocb *requests[] = {&file->request};
 
 	if (file->writing)
 		(void) aio_suspend(requests, 1, &(struct timespec){.tv_sec = CLOSE_WAIT_S});
-	if (!write_ended(file))
+	return write_ended(file);
+}
+
+void
+ha_bound_file_flush(HaBoundFile *file, const HaLossBound *bound, bool left_early)
+{
+	if (!await_write(file))
+		return;
+	ha_bound_file_update(file, bound, left_early);
+	(void) await_write(file);
+}
+
+bool
+ha_bound_file_close(HaBoundFile *file)
+{
+	if (!await_write(file))
 		return false;
 	if (file->fd >= 0)
 		close(file->fd);

@@ -5,7 +5,8 @@
  * lease, so it is not part of the state file, and is written with POSIX asynchronous I/O.
  *
  * The file has two slots of HA_BOUND_SLOT_SIZE bytes, written in turn; the valid one with the higher sequence number
- * counts. A slot is, little-endian: magic 8, format u32, sequence u64, incarnation 16, bound 40, zeros, CRC32C u32.
+ * counts. A slot is, little-endian: magic 8, format u32, sequence u64, incarnation 16, bound 40, left early u8 (R56),
+ * zeros, CRC32C u32. Release 1.1 writes zero for that flag, and ignores it.
  * Without a valid slot the member has no bound until it hears a leader.
  */
 #ifndef HA_MEMBER_BOUND_FILE_H
@@ -23,6 +24,7 @@ typedef struct HaBoundSlot
 	uint64_t sequence;
 	HaUuid incarnation;
 	HaLossBound bound;
+	bool left_early;
 } HaBoundSlot;
 
 /* Must not be moved or freed between open and close. */
@@ -42,8 +44,11 @@ extern bool ha_bound_slot_decode(const uint8_t bytes[HA_BOUND_SLOT_SIZE], HaBoun
 /* Opens or creates the file; file->slot.bound is then what this incarnation stored last. May wait for the disk. */
 extern void ha_bound_file_open(HaBoundFile *file, const char *directory, const HaUuid *incarnation);
 
-/* Starts a write if the required position has changed and no write is running. Never waits; call it regularly. */
-extern void ha_bound_file_update(HaBoundFile *file, const HaLossBound *bound);
+/* Starts a write if more than `acknowledged` has changed and no write is running. Never waits; call it regularly. */
+extern void ha_bound_file_update(HaBoundFile *file, const HaLossBound *bound, bool left_early);
+
+/* The same for a member that ends: it waits, for some seconds at most, until this state is on the disk. */
+extern void ha_bound_file_flush(HaBoundFile *file, const HaLossBound *bound, bool left_early);
 
 /* False when a write is still running after some seconds: the struct must then stay allocated. */
 extern bool ha_bound_file_close(HaBoundFile *file);

@@ -392,6 +392,8 @@ ha_witness_run(const char *state, const char *listen_host, uint16_t listen_port,
 		while (ha_alone_turn(engine))
 			;
 		log(HA_SEVERITY_INFO, "the witness ends: it was told to");
+		ha_engine_resign(engine, HA_RESIGN_STOPPING);
+		ha_engine_flush_bound(engine);
 		ha_engine_close(engine);
 	}
 	else

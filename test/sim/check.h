@@ -146,6 +146,9 @@ extern void sim_check_loss_promoted(struct SimWorld *w, const struct SimHost *h,
 /* Does the bound that the voter has stored bar the candidate for good? */
 extern bool sim_check_loss_bars(const struct SimWorld *w, const struct SimHost *voter, const struct SimHost *candidate);
 
+/* Would R56 keep the candidate from an election by these voters? */
+extern bool sim_check_loss_in_doubt(struct SimWorld *w, const struct SimHost *candidate, HaSet voters);
+
 /* ---- check_live.c ---- */
 /* In the calm: can nobody be elected any more, whatever the members do? */
 extern bool sim_check_stuck(struct SimWorld *w);

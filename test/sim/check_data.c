@@ -236,7 +236,7 @@ sim_check_electable(SimWorld *w, const SimHost *x, bool now)
 
 	return !x->witness && !x->out && !x->pg.half_done && x->pg.consistent_at < 0 && !w->wal.record[x->pg.tip].rogue &&
 		(config->paused ? config->leader == x->id : ha_set_has(ha_config_data_voters(config), x->id)) &&
-		would_elect(config, whole, incomplete);
+		would_elect(config, whole, incomplete) && !(now && sim_check_loss_in_doubt(w, x, whole | incomplete));
 }
 
 /* What 2.1 and 2.2 are for: from this moment on no election that the members could hold loses the entry. */

@@ -106,6 +106,15 @@ sim_check_loss_promoted(SimWorld *w, const SimHost *h, HaTerm term, int record)
 {
 	SimOwed owed = w->check.loss.owed;
 
+	if (w->setup.faults == SIM_FAULTS_OUTAGES && term > w->plan.outage_term && w->plan.outage_term != 0)
+		sim_fail(w, h, "living_leader_stays", "leads term %llu after an outage of all links (R57)",
+				 (unsigned long long) term);
+	for (int r = 0; w->setup.faults == SIM_FAULTS_CLEAN_STOPS && h->times.loss_bounded && r < w->wal.count; r++)
+	{
+		if (w->wal.record[r].acked_at != 0 && !sim_wal_holds(&w->wal, record, r))
+			sim_fail(w, h, "clean_stops_lose_nothing", "leads term %llu without the acknowledged entry %d (R55, R56)",
+					 (unsigned long long) term, r);
+	}
 	if (!w->check.forced && term > owed.term && !sim_wal_holds(&w->wal, record, owed.record))
 		sim_fail(w, h, "loss_is_bounded", "leads term %llu without entry %d, which is older than the bound (R45)",
 				 (unsigned long long) term, owed.record);
@@ -122,4 +131,25 @@ sim_check_loss_bars(const SimWorld *w, const SimHost *voter, const SimHost *cand
 	if (wanted.lsn != 0 && held.wal_term > wanted.wal_term)
 		return held.wal_term < ha_history_last(history)->term && !ha_history_has_term(history, held.wal_term);
 	return ha_position_compare(held, wanted) < 0;
+}
+
+bool
+sim_check_loss_in_doubt(SimWorld *w, const SimHost *candidate, HaSet voters)
+{
+	const HaConfig *config = &candidate->durable.config;
+	bool any_left_early = false;
+
+	if (!candidate->times.loss_bounded || config->rule.sync || ha_set_has(voters, config->leader))
+		return false;
+	for (HaSet s = voters; s != 0; s &= s - 1)
+	{
+		const SimHost *v = sim_host_of(w, config, ha_set_first(s));
+		bool left_early = v->left_early || ha_set_has(ha_config_arbiter(config), ha_set_first(s));
+
+		if (!left_early &&
+			(v == candidate ? v->durable.term : v->bound.term) >= ha_history_last(&config->history)->term)
+			return false;
+		any_left_early |= left_early;
+	}
+	return any_left_early;
 }

@@ -85,11 +85,20 @@ sim_fault_plan(SimWorld *w)
 	plan->slow_promotion = sim_chance(w, 300) ? 300 : 20;
 	plan->isolate_next = SIM_HOSTS_MAX;
 	plan->tainted = false;
+	plan->links_cut = 0;
+	plan->outage_term = 0;
 	draw_weights(w);
 	draw_weather(w, sim_chance(w, 500));
 	w->clients = (SimClients){.due = timeout * 3 / 2,
 							  .every = timeout / 8 + sim_between(w, 0, timeout),
 							  .astray = sim_chance(w, 500) ? 200 : 30};
+	if (w->setup.faults == SIM_FAULTS_ALL)
+		return;
+	draw_weather(w, false);
+	plan->slow_promotion = 0;
+	plan->due = 4 * timeout;
+	plan->calm_at = plan->due + 30 * timeout;
+	w->clients.every = timeout / 8;
 }
 
 /* One schedule in six has no bound on the loss; the others have up to two election timeouts. */
@@ -122,6 +131,8 @@ timeouts(SimWorld *w, SimUs tenths_from, SimUs tenths_to)
 static SimUs
 down_time(SimWorld *w)
 {
+	if (w->setup.faults == SIM_FAULTS_CLEAN_STOPS)
+		return timeouts(w, 1, sim_chance(w, 700) ? 40 : 200);
 	return sim_chance(w, 700) ? timeouts(w, 1, 15) : timeouts(w, 15, 80);
 }
 
@@ -209,6 +220,8 @@ end_server(SimWorld *w, SimHost *h, bool cleanly)
 
 	if (h->witness)
 	{
+		if (cleanly && !sim_is_etcd(w, h) && sim_worker_awake(w, h))
+			sim_worker_turn(w, h, &event);
 		sim_worker_end(w, h);
 		sim_timer_set(h, SIM_TIMER_WORKER, w->now + down_time(w));
 		return;
@@ -413,6 +426,51 @@ strike_rest(SimWorld *w, SimFault fault)
 	}
 }
 
+/* ---- Schedules with one kind of fault ---- */
+
+/* A member is not stopped while it writes its state file, because the real one finishes that write first. */
+static void
+stop_a_member(SimWorld *w)
+{
+	SimHost *h = &w->host[sim_below(w, w->host_count)];
+
+	w->plan.due = w->now + 1 + timeouts(w, 0, sim_chance(w, 700) ? 5 : 60);
+	if (sim_worker_awake(w, h))
+		end_server(w, h, true);
+}
+
+/* All links go at once. They return one by one within half an election timeout, as connections are made again. */
+static void
+cut_or_heal_links(SimWorld *w)
+{
+	uint32_t pairs = w->host_count * (w->host_count - 1) / 2;
+	uint32_t first = sim_below(w, w->host_count * w->host_count);
+	const SimHost *leader = sim_leader(w);
+
+	if (w->plan.links_cut == 0 && leader != NULL && leader->fence.gate.open && sim_fence_lease_valid(w, leader))
+	{
+		sim_say(w, NULL, "FAULT: all links are away");
+		for (uint32_t i = 0; i < w->host_count; i++)
+			cut_sides(w, (HaSet) 1 << i);
+		w->plan.links_cut = pairs;
+		w->plan.outage_term = leader->node.hard.term;
+		w->plan.due = w->now + timeouts(w, 5, 60);
+		return;
+	}
+	for (uint32_t n = first; w->plan.links_cut > 0; n++)
+	{
+		uint32_t i = n % w->host_count;
+		uint32_t j = n / w->host_count % w->host_count;
+
+		if (!w->net.cut[i][j])
+			continue;
+		w->net.cut[i][j] = w->net.cut[j][i] = false;
+		w->plan.links_cut--;
+		break;
+	}
+	w->plan.due = w->now + 1 + (w->plan.links_cut > 0 ? timeouts(w, 0, 5) / pairs : timeouts(w, 20, 40));
+}
+
 void
 sim_fault_strike(SimWorld *w)
 {
@@ -423,6 +481,12 @@ sim_fault_strike(SimWorld *w)
 	if (w->now >= plan->calm_at)
 	{
 		sim_fault_calm(w);
+		return;
+	}
+	if (w->setup.faults != SIM_FAULTS_ALL)
+	{
+		w->counts.faults++;
+		(w->setup.faults == SIM_FAULTS_CLEAN_STOPS ? stop_a_member : cut_or_heal_links)(w);
 		return;
 	}
 	plan->due = w->now + plan->every / 8 + sim_below(w, (uint32_t) (plan->every * 7 / 4));

@@ -65,6 +65,8 @@ typedef struct SimPlan
 	uint32_t at_leader;		 /* per mille that hit the leader, if there is one */
 	uint32_t slow_promotion; /* per mille that take seconds */
 	uint32_t isolate_next;	 /* host that is cut off by the next fault, SIM_HOSTS_MAX = chance decides */
+	uint32_t links_cut;		 /* pairs of hosts that an outage of all links still keeps apart */
+	HaTerm outage_term;		 /* of the leader at the last such outage; 0 = there was none */
 	bool tainted;			 /* a snapshot was restored: no safety is claimed from here on */
 } SimPlan;
 

@@ -142,6 +142,7 @@ host_begin(SimWorld *w, SimHost *h, uint32_t index, bool witness, bool spare)
 	h->saved_ok = false;
 	h->times = sim_fault_times(w);
 	h->bound = (HaLossBound){0};
+	h->left_early = false;
 	h->next_due = h->rest_due = SIM_NEVER;
 	for (int i = 0; i < SIM_TIMER_COUNT; i++)
 		h->timer[i] = SIM_NEVER;

@@ -1,7 +1,7 @@
 /*
  * main.c: the command line of the simulator.
  *
- *	sim [--topology 3|2w|5|4w|1+1|2w+2|7|2e|3e|4e|all] [--mode async|sync|both] [--seeds N] [--first S] [--mutant NAME]
+ *	sim [--topology NAME|all] [--mode async|sync|both] [--seeds N] [--first S] [--mutant NAME]
  *		[--without FAULT]... [--trace]
  *	sim mutants [--limit N] [--mutant NAME]
  *	sim alerts [--seeds N] [--first S] [--mutant NAME] [--trace]
@@ -128,12 +128,11 @@ main(int argc, char **argv)
 
 	if (!read_options(argc, argv, &o))
 	{
-		fprintf(
-			stderr,
-			"usage: sim [--topology 3|2w|5|4w|1+1|2w+2|7|2e|3e|4e|all] [--mode async|sync|both] [--seeds N] [--first S]"
-			" [--mutant NAME] [--without FAULT]... [--trace]\n       sim mutants [--limit N] [--mutant NAME]\n"
-			"       sim alerts [--seeds N] [--first S] [--mutant NAME] [--trace]\n"
-			"       sim alert-mutants [--limit N] [--mutant NAME]\n");
+		fprintf(stderr,
+				"usage: sim [--topology NAME|all] [--mode async|sync|both] [--seeds N] [--first S]"
+				" [--mutant NAME] [--without FAULT]... [--trace]\n       sim mutants [--limit N] [--mutant NAME]\n"
+				"       sim alerts [--seeds N] [--first S] [--mutant NAME] [--trace]\n"
+				"       sim alert-mutants [--limit N] [--mutant NAME]\n");
 		return 2;
 	}
 	if (o.what != NULL && strcmp(o.what, "alerts") == 0)

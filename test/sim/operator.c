@@ -162,6 +162,7 @@ start_joined(SimWorld *w, SimHost *h, SimHost *leader)
 
 	memset(hard, 0, sizeof(*hard));
 	h->bound = (HaLossBound){0};
+	h->left_early = false;
 	hard->cluster.byte[0] = 1;
 	hard->system_id = 1;
 	hard->id = h->id = w->operator.join_id;

@@ -15,9 +15,22 @@
 #define ENOUGH_TO_TELL 500
 
 const SimTopology sim_topologies[] = {
-	{"3", 3, 0, 0, false},	 {"2w", 2, 1, 0, false},   {"5", 5, 0, 0, false}, {"4w", 4, 1, 0, false},
-	{"1+1", 2, 0, 1, false}, {"2w+2", 4, 1, 2, false}, {"2e", 2, 1, 0, true}, {"3e", 3, 1, 0, true},
-	{"4e", 4, 1, 0, true},	 {"7", 7, 0, 0, false},
+	{"3", 3, 0, 0, false, SIM_FAULTS_ALL},
+	{"2w", 2, 1, 0, false, SIM_FAULTS_ALL},
+	{"5", 5, 0, 0, false, SIM_FAULTS_ALL},
+	{"4w", 4, 1, 0, false, SIM_FAULTS_ALL},
+	{"1+1", 2, 0, 1, false, SIM_FAULTS_ALL},
+	{"2w+2", 4, 1, 2, false, SIM_FAULTS_ALL},
+	{"2e", 2, 1, 0, true, SIM_FAULTS_ALL},
+	{"3e", 3, 1, 0, true, SIM_FAULTS_ALL},
+	{"4e", 4, 1, 0, true, SIM_FAULTS_ALL},
+	{"2w-stops", 2, 1, 0, false, SIM_FAULTS_CLEAN_STOPS},
+	{"2e-stops", 2, 1, 0, true, SIM_FAULTS_CLEAN_STOPS},
+	{"3-stops", 3, 0, 0, false, SIM_FAULTS_CLEAN_STOPS},
+	{"4w-stops", 4, 1, 0, false, SIM_FAULTS_CLEAN_STOPS},
+	{"2w-outages", 2, 1, 0, false, SIM_FAULTS_OUTAGES},
+	{"5-outages", 5, 0, 0, false, SIM_FAULTS_OUTAGES},
+	{"7", 7, 0, 0, false, SIM_FAULTS_ALL},
 };
 const uint32_t sim_topology_count = sizeof(sim_topologies) / sizeof(sim_topologies[0]);
 
@@ -39,6 +52,7 @@ sim_run_one(SimWorld *w, const SimTopology *topology, bool sync, uint64_t seed, 
 					  .witnesses = topology->witnesses,
 					  .no_vote = topology->no_vote,
 					  .etcd = topology->etcd,
+					  .faults = topology->faults,
 					  .sync = sync,
 					  .trace = trace,
 					  .without = sim_run_without};
@@ -73,10 +87,12 @@ print_counts(const SimCounts *c, uint64_t schedules, double seconds, uint64_t st
 }
 
 static bool
-tested_something(const SimCounts *c, bool sync, uint64_t schedules)
+tested_something(const SimCounts *c, const SimTopology *topology, bool sync, uint64_t schedules)
 {
 	if (schedules < ENOUGH_TO_TELL)
 		return true;
+	if (topology->faults != SIM_FAULTS_ALL)
+		return c->faults > schedules && c->acked > schedules;
 	return c->elections > schedules && c->opened > schedules && c->acked > schedules && c->transfers > 0 &&
 		c->member_changes > 0 && c->rewinds > 0 && (!sync || c->sync_changes > 0);
 }
@@ -122,7 +138,7 @@ sim_run_many(SimWorld *w, const SimTopology *topology, bool sync, uint64_t first
 	printf("topology %s, %s: %llu schedules from seed %llu, no violation\n", topology->name, mode,
 		   (unsigned long long) seeds, (unsigned long long) first);
 	print_counts(&w->counts, seeds, (double) (clock() - start + 1) / CLOCKS_PER_SEC, stories);
-	if (tested_something(&w->counts, sync, seeds))
+	if (tested_something(&w->counts, topology, sync, seeds))
 		return true;
 	printf("  but this run tested nothing\n");
 	return false;

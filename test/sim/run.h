@@ -13,6 +13,7 @@ typedef struct SimTopology
 	uint32_t witnesses;
 	uint32_t no_vote; /* as in SimSetup */
 	bool etcd;		  /* its witness is an arbiter */
+	SimFaults faults;
 } SimTopology;
 
 extern const SimTopology sim_topologies[];

@@ -17,6 +17,14 @@ typedef int64_t SimUs;
 struct SimWorld;
 struct SimHost;
 
+/* In the last two nothing else goes wrong, so no commit may be lost. */
+typedef enum SimFaults
+{
+	SIM_FAULTS_ALL,
+	SIM_FAULTS_CLEAN_STOPS,
+	SIM_FAULTS_OUTAGES
+} SimFaults;
+
 /* What a schedule is about; the seed decides the rest. */
 typedef struct SimSetup
 {
@@ -24,6 +32,7 @@ typedef struct SimSetup
 	uint32_t witnesses;
 	uint32_t no_vote; /* data nodes that begin without a vote; if there are any, the operator changes votes */
 	bool etcd;		  /* the witness is an arbiter */
+	SimFaults faults;
 	bool sync;
 	bool trace;
 	uint64_t without; /* faults that must not happen: bits of SimFault */

@@ -158,6 +158,23 @@ stopped_leader(SimWorld *w, const SimHost *h)
 		0;
 }
 
+/* A connection is taken for lost only if nothing passes in either direction. */
+static HaSet
+disconnected(SimWorld *w, const SimHost *h)
+{
+	const SimNet *net = &w->net;
+	HaSet set = 0;
+
+	for (uint32_t i = 0, own = h->index; i < w->host_count; i++)
+	{
+		bool apart = (net->cut[own][i] || net->deaf[own][i]) && (net->cut[i][own] || net->deaf[i][own]);
+
+		if (i != own && w->host[i].id != 0 && (apart || !w->host[i].running))
+			set |= ha_set_of(w->host[i].id);
+	}
+	return set & ~ha_set_of(h->node.hard.id);
+}
+
 static void
 step(SimWorld *w, SimHost *h, HaEvent *event)
 {
@@ -172,8 +189,10 @@ step(SimWorld *w, SimHost *h, HaEvent *event)
 	if (w->setup.etcd && event->kind == HA_EVENT_MESSAGE && event->message->type == HA_MESSAGE_RESIGN)
 		sim_etcd_resigned(w, h, event->message);
 	event->stopped = stopped_leader(w, h);
+	event->disconnected = disconnected(w, h);
 	ha_step(&h->node, event, &h->fx);
 	h->bound = h->node.bound;
+	h->left_early = h->node.left_early;
 	sim_check_step(w, h, event, &h->fx, &before);
 	carry_out(w, h);
 }
@@ -281,6 +300,7 @@ sim_worker_start(SimWorld *w, SimHost *h)
 	}
 	ha_node_start(&h->node, &h->durable, h->times, sim_clock_now(h, w->now), ha_prng_next(&w->prng), &h->fx);
 	h->node.bound = h->bound;
+	h->node.left_early = h->left_early;
 	sim_say(w, h, "the ha worker starts, run %llu", (unsigned long long) h->node.hard.run);
 	sim_check_started(w, h);
 	carry_out(w, h);

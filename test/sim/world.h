@@ -86,7 +86,8 @@ typedef struct SimHost
 	/* The disk */
 	HaHard durable;
 	HaLossBound bound; /* its own file, which is written at once here */
-	bool saved_ok; /* saved and saved_tip hold an older snapshot of the whole machine */
+	bool left_early;   /* stored with it */
+	bool saved_ok;	   /* saved and saved_tip hold an older snapshot of the whole machine */
 	HaHard saved;
 	int saved_tip;
 	SimUs slow_disk_until;

@@ -39,8 +39,8 @@ static const HaOption options[] =
 
 static const HaCommand command = {"failover", "--force --data DIR [OPTION]...",
 								  "Makes the member on this machine the leader without a majority. Use it when the\n"
-								  "other members are permanently lost, or when the leader is lost and a pause or\n"
-								  "pg_haops.max_failover_loss blocks the failover, or only the leader votes.\n"
+								  "other members are permanently lost, or when the leader is lost and status says\n"
+								  "that there is no automatic failover.\n"
 								  "Commits that this member did not receive are lost. If the old leader is only\n"
 								  "cut off, both accept writes until it learns of the new leader. Until the others\n"
 								  "have rejoined, do not start them while this member is down or cut off: anything\n"
@@ -78,7 +78,7 @@ show_loss(const HaStatus *self)
 			   self->config.rule.k);
 	else
 		printf("Commits waited for no standby: what this one has not received may have been acknowledged.\n");
-	if (barred != NULL)
+	if (barred != NULL && barred->missing_bytes != 0)
 	{
 		ha_status_bytes_text((int64_t) barred->missing_bytes, amount);
 		printf("At least %s of WAL with acknowledged commits will be lost; starting the last leader would lose none.\n",

@@ -233,9 +233,16 @@ end(HaResignReason reason)
 		 */
 		if (reason == HA_RESIGN_STOPPING && !RecoveryInProgress() &&
 			pg_atomic_read_u32(&ha_rejoin_shmem->rejoin_asked) == 0)
+		{
 			XLogFlush(ha_gate_commit_lsn());
+			ha_world_turn(engine); /* the resignation is repeated if more commits are on the disk now (R55) */
+			ha_engine_flush(engine, FLUSH_US);
+		}
 		if (reason == HA_RESIGN_STOPPING)
+		{
 			see_the_others_off();
+			ha_engine_flush_bound(engine);
+		}
 	}
 
 	/* A busy backend does not notice, and no postmaster can start while it holds the shared memory. */

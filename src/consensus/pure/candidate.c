@@ -180,6 +180,13 @@ next_term(const HaNode *node, HaTerm above)
 	return above + 1 + (place + count - above % count) % count;
 }
 
+static void
+begin_counting(HaNode *node)
+{
+	node->granted = node->vouched = ha_node_self(node);
+	ha_loss_count_self(node);
+}
+
 void
 ha_candidate_campaign(HaNode *node, HaEffects *fx, HaToken token)
 {
@@ -190,7 +197,7 @@ ha_candidate_campaign(HaNode *node, HaEffects *fx, HaToken token)
 	node->campaign_at_end = false;
 	node->token = token;
 	node->answered = node->ahead = node->want_more = node->voted_away = 0;
-	node->granted = node->vouched = ha_node_self(node);
+	begin_counting(node);
 	node->proposed = next_term(node, node->hard.term > node->term_seen ? node->hard.term : node->term_seen);
 
 	ask(node, fx);
@@ -207,6 +214,14 @@ has_data_quorum(const HaNode *node, bool with_leader)
 	return ha_data_quorum(&config->rule, config->leader, data & ~doubted);
 }
 
+static bool
+has_quorum(const HaNode *node)
+{
+	const HaConfig *config = &node->hard.config;
+
+	return ha_quorum_joint(config, node->granted, config->voters, config->voters_previous);
+}
+
 /*
  * A majority of the configured voters, and a data quorum (R15). A last leader that is content with less of its own WAL
  * than another member holds was set back, as by a snapshot of its machine, and vouches for nothing.
@@ -214,14 +229,11 @@ has_data_quorum(const HaNode *node, bool with_leader)
 static bool
 won(const HaNode *node)
 {
-	const HaConfig *config = &node->hard.config;
-
-	if (!ha_loss_accepts_self(node))
+	if (!ha_loss_accepts_self(node) || ha_loss_in_doubt(node))
 		return false;
 	if (consulted(node) != 0 && ha_lineage_lacks_shown(node))
 		return false;
-	return ha_quorum_joint(config, node->granted, config->voters, config->voters_previous) &&
-		has_data_quorum(node, !ha_lineage_lacks_shown(node));
+	return has_quorum(node) && has_data_quorum(node, !ha_lineage_lacks_shown(node));
 }
 
 /* The other data voters, without a leader that this member has caught up with: no failover waits for that one. */
@@ -241,6 +253,16 @@ is_minority(const HaNode *node)
 	return !ha_majority(node->granted, node->hard.config.voters) && (rivals(node) & ~node->granted) != 0;
 }
 
+/* R57: the leader's silence says nothing about it while this member was cut off from the other voters, too. */
+static bool
+awaits_leader_after_outage(const HaNode *node)
+{
+	bool leader_ended = node->wait.since_us != 0 || node->hard.config.leader == node->hard.id;
+
+	return node->reconnected_us != 0 && node->now.boot_us - node->reconnected_us < ha_node_timeout_us(node) &&
+		!leader_ended;
+}
+
 /*
  * R15: in asynchronous mode any majority elects, also one of witnesses and members that are behind. So a pre-vote gives
  * all data voters a moment to answer, and one with more WAL some time to be elected itself. In synchronous mode they
@@ -254,6 +276,8 @@ stands_back(const HaNode *node)
 
 	if (node->token.term != 0)
 		return false;
+	if (awaits_leader_after_outage(node))
+		return true;
 	if (node->hard.config.rule.sync)
 		return early && !has_data_quorum(node, false);
 	if (node->attempts < MAJORITY_ATTEMPTS && is_minority(node))
@@ -286,7 +310,7 @@ ask_for_votes(HaNode *node, HaEffects *fx)
 	node->term_seen = node->proposed;
 	node->phase = HA_PHASE_VOTE;
 	node->phase_until_us = node->now.boot_us + vote_us(node);
-	node->granted = node->vouched = ha_node_self(node);
+	begin_counting(node);
 
 	ask(node, fx);
 }
@@ -331,7 +355,10 @@ ha_candidate_progress(HaNode *node, HaEffects *fx)
 	if (node->phase == HA_PHASE_VOTE && won(node))
 		become_elected(node, fx);
 	else if (node->now.boot_us >= node->phase_until_us)
+	{
+		node->wait.in_doubt = has_quorum(node) && ha_loss_in_doubt(node);
 		ha_candidate_drop(node, fx);
+	}
 	else
 	{
 		if (node->phase != HA_PHASE_MEASURE && node->now.boot_us >= node->ask_us)
@@ -365,6 +392,7 @@ count_grant(HaNode *node, const HaMessage *m)
 {
 	HaId voter = m->from;
 
+	ha_loss_count_grant(node, m);
 	if (m->position.lsn != 0)
 		node->vouched |= ha_set_of(voter);
 	node->granted |= ha_set_of(voter) & (node->hard.config.voters | node->hard.config.voters_previous);

@@ -10,6 +10,8 @@
  *	R15	A candidate wins with a majority of the configured voters and a data quorum (quorum.h).
  *	R16	A campaign ends after its deadline.
  *	R18	A member does not campaign while something prevents its server from leading (HA_BLOCK_... in message.h).
+ *	R57	A member that was connected to too few voters for a quorum takes no new term for one election timeout after
+ *		that has ended, unless it knows that the leader has ended. A leader resumes its heartbeats at that moment.
  */
 #ifndef HA_CONSENSUS_PURE_CANDIDATE_H
 #define HA_CONSENSUS_PURE_CANDIDATE_H

@@ -156,7 +156,7 @@ ha_follower_heartbeat(HaNode *node, HaEffects *fx, const HaMessage *m)
 	node->attempts = 0;
 	node->campaign_us = HA_US_NEVER;
 	node->yield_us = node->pg.no_wal || node->pg.unreached ? node->now.boot_us : 0;
-	node->lost_us = node->behind_us = node->refused_us = node->failed_us = 0;
+	node->lost_us = node->behind_us = node->refused_us = node->failed_us = node->reconnected_us = 0;
 	node->vote_pending = false;
 	answer_round(node, fx, m->from, m->round_us);
 }
@@ -203,6 +203,7 @@ rejoin(HaNode *node, HaEffects *fx, HaComparison how)
 	if (node->pg.state == HA_PG_PRIMARY && ha_node_foreign(node))
 		ha_node_note(node, fx, HA_NOTE_ROGUE, node->hard.id);
 	node->upstream = 0;
+	ha_loss_leave(node);
 	if (how.lineage != HA_LINEAGE_STREAM && node->leader != 0)
 		answer_round(node, fx, node->leader, 0)->blocks |= HA_BLOCK_BEING_COPIED; /* no commit waits for it */
 	ha_node_move(node, fx, HA_TRIGGER_REJOIN);

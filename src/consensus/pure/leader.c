@@ -256,14 +256,15 @@ pause_heartbeats(HaNode *node)
 	const HaUs timeout_us = ha_node_timeout_us(node);
 	HaUs now_us = node->now.boot_us;
 	bool paused = node->hard.config.paused && node->pause_committed;
-	bool away = now_us - node->round_us > timeout_us / 2; /* this process was stopped: nobody was asked */
+	bool away = now_us - node->round_us > timeout_us / 2;		 /* this process was stopped: nobody was asked */
+	bool reconnected = node->reconnected_us > node->majority_us; /* R57: earlier heartbeats reached too few */
 
 	if (node->lull_us != 0)
 	{
 		HaUs end_us = node->lull_us + LULL_TIMEOUTS * timeout_us;
 
 		/* It hears a majority again: heartbeats will be answered. */
-		if (now_us < end_us && !paused && !heard_majority_since(node, node->lull_us))
+		if (now_us < end_us && !paused && !reconnected && !heard_majority_since(node, node->lull_us))
 		{
 			ha_node_wake(node, end_us);
 			return;
@@ -271,7 +272,7 @@ pause_heartbeats(HaNode *node)
 		node->lull_us = 0;
 		node->majority_us = node->next_heartbeat_us = now_us;
 	}
-	if (ha_node_lease_valid(node, node->now) || now_us < ha_round_lease(node) || paused || away)
+	if (ha_node_lease_valid(node, node->now) || now_us < ha_round_lease(node) || paused || away || reconnected)
 		node->majority_us = now_us;
 	if (now_us - node->majority_us < ASK_TIMEOUTS * timeout_us)
 		return;

@@ -55,6 +55,7 @@ ha_leadership_begin(HaNode *node, HaEffects *fx)
 	node->open_lsn = 0;
 	node->ages.old_lsn = 0;
 	node->wait = (HaLossWait){0};
+	node->left_early = false;
 	/* R17: whatever becomes of this term, no later leader takes the number of its timeline. */
 	if (node->role == HA_ROLE_ELECTED)
 		node->hard.config.tli_max++;

@@ -12,6 +12,9 @@
 /* A leader that is only restarting is back before this, and nobody needs to be alerted. */
 #define REPORT_TIMEOUTS 3
 
+/* R56: a leader without a majority pauses its heartbeats for so many election timeouts (leader.c), and still lives. */
+#define LULL_TIMEOUTS 2
+
 /* ---- Comparing ---- */
 
 /* WAL of a term that the cluster's history has left out is a side branch: its higher term proves nothing. */
@@ -125,6 +128,18 @@ ha_loss_resignation(const HaNode *node)
 	return node->tail_seen ? ha_node_binding_position(node) : (HaPosition){node->hard.term, HA_LSN_MAX};
 }
 
+bool
+ha_loss_require_all(HaNode *node)
+{
+	HaPosition all = node->pg.state == HA_PG_PRIMARY ? acknowledged(node) : ha_node_binding_position(node);
+
+	if (!applies(node) || !node->stopping || all.lsn == 0 ||
+		(node->bound.term == node->hard.term && all.lsn <= node->bound.required.lsn))
+		return false;
+	node->bound = (HaLossBound){node->hard.term, all, all};
+	return true;
+}
+
 HaLsn
 ha_loss_required_lsn(const HaNode *node)
 {
@@ -163,6 +178,9 @@ void
 ha_loss_heartbeat(HaNode *node, const HaMessage *m)
 {
 	adopt(&node->bound, &m->bound);
+
+	/* A member that is being stopped still answers for a moment. */
+	node->left_early = node->role != HA_ROLE_FOLLOWER && node->bound.required.lsn != 0;
 	node->wait = (HaLossWait){.unfit = node->pg.told_blocks != 0 || node->pg.no_wal};
 }
 
@@ -173,8 +191,9 @@ ha_loss_resigned(HaNode *node, const HaMessage *m)
 
 	if (m->term < wait->term)
 		return;
-	if (m->term == node->hard.term)
+	if (m->term == node->hard.term || m->stopping)
 		adopt(&node->bound, &m->bound);
+	node->left_early &= !(m->stopping && m->bound.term == m->term);
 	wait->resigned &= m->term == wait->term;
 	wait->term = m->term;
 	if (!wait->resigned || m->position.lsn != wait->leader_lsn)
@@ -185,6 +204,51 @@ ha_loss_resigned(HaNode *node, const HaMessage *m)
 		wait->since_us = node->now.boot_us;
 	wait->resigned = true;
 	wait->leader_lsn = m->position.lsn;
+}
+
+/* After a resignation timeout_until is zero. The next leader counts from when this member has voted for it. */
+void
+ha_loss_leave(HaNode *node)
+{
+	const HaHard *hard = &node->hard;
+	bool heard = node->timeout_until.boot_us != 0 &&
+		node->now.boot_us < node->timeout_until.boot_us + LULL_TIMEOUTS * ha_node_timeout_us(node);
+	bool voted = hard->voted_for != 0 && hard->voted_for != hard->id && node->bound.term < hard->term;
+
+	node->left_early |= node->bound.required.lsn != 0 && (heard || voted);
+}
+
+/* A voter whose last `term` is older than the newest timeline has missed that leader altogether. */
+static void
+count_voter(HaNode *node, HaId id, bool left_early, HaTerm term)
+{
+	const HaConfig *config = &node->hard.config;
+	bool followed = config->history.count == 0 || term >= ha_history_last(&config->history)->term;
+
+	node->wait.any_left_early |= left_early;
+	node->wait.any_stayed |= id == config->leader || (!left_early && followed);
+}
+
+void
+ha_loss_count_self(HaNode *node)
+{
+	node->wait.any_left_early = node->wait.any_stayed = false;
+	count_voter(node, node->hard.id, node->left_early, node->hard.term);
+}
+
+/* The arbiter always counts as one that has left early, because no resignation reaches its store. */
+void
+ha_loss_count_grant(HaNode *node, const HaMessage *m)
+{
+	bool is_arbiter = ha_set_has(ha_config_arbiter(&node->hard.config), m->from);
+
+	count_voter(node, m->from, is_arbiter || (m->blocks & HA_BLOCK_LEFT_EARLY) != 0, m->bound.term);
+}
+
+bool
+ha_loss_in_doubt(const HaNode *node)
+{
+	return applies(node) && node->token.term == 0 && node->wait.any_left_early && !node->wait.any_stayed;
 }
 
 /* R46. Received bytes count, because the leader's flushed WAL may end inside a record. */
@@ -265,7 +329,7 @@ ha_loss_progress(HaNode *node, HaEffects *fx, HaSet stopped)
 
 	/* Only the member that a forced failover would choose reports. */
 	missing = ha_loss_own_missing_bytes(node);
-	if (missing == 0 || node->ahead != 0 || ha_node_alive(node, last) || wait->blocked_us == 0)
+	if ((missing == 0 && !wait->in_doubt) || node->ahead != 0 || ha_node_alive(node, last) || wait->blocked_us == 0)
 		wait->blocked_us = node->now.boot_us;
 	if (wait->reported || node->now.boot_us - wait->blocked_us < REPORT_TIMEOUTS * ha_node_timeout_us(node))
 		return;

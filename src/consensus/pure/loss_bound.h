@@ -6,6 +6,9 @@
  *	R46	A resignation names the end of all acknowledged commits. A candidate below it gets no vote while that WAL may
  *		still arrive or the old leader may recover. If its server has ended without one,
  *		the last heartbeat stands in.
+ *	R55	A leader that is stopped cleanly makes all its commits required by R45, and says so in its resignation.
+ *	R56	A member that is stopped cleanly while it hears a leader stores that it has left early: it cannot know the last
+ *		commits. A quorum with such a member also needs one that has stayed until the leader ended, or that leader.
  */
 #ifndef HA_CONSENSUS_PURE_LOSS_BOUND_H
 #define HA_CONSENSUS_PURE_LOSS_BOUND_H
@@ -20,6 +23,9 @@ extern void ha_loss_advance(HaNode *node);
 /* The position that a resignation asks the others to wait for; zero = none. */
 extern HaPosition ha_loss_resignation(const HaNode *node);
 
+/* R55: during a clean stop, raises the bound to all flushed commits. True if that has changed it. */
+extern bool ha_loss_require_all(HaNode *node);
+
 /*
  * The LSN that a majority requires of every successor. 0 = none is known yet; HA_LSN_MAX = there is no bound, because
  * it is off or commits are synchronous. A voter of a release without the bound counts as if it had confirmed it.
@@ -31,7 +37,18 @@ extern HaLsn ha_loss_required_lsn(const HaNode *node);
 extern void ha_loss_heartbeat(HaNode *node, const HaMessage *m);
 extern void ha_loss_resigned(HaNode *node, const HaMessage *m);
 
-/* Follows the wait of R46, and reports a failover that R45 blocks; called in every step, with HaEvent.stopped. */
+/* R56: this member is being stopped on purpose. */
+extern void ha_loss_leave(HaNode *node);
+
+/* R56: a candidate begins a phase with its own vote, and adds each voter that grants. */
+extern void ha_loss_count_self(HaNode *node);
+extern void ha_loss_count_grant(HaNode *node, const HaMessage *m);
+
+/* R56: true if the leader may have acknowledged commits of which none of those voters knows. */
+extern bool ha_loss_in_doubt(const HaNode *node);
+
+/* Follows the wait of R46, and reports a failover that R45 or R56 blocks; called in every step, with HaEvent.stopped.
+ */
 extern void ha_loss_progress(HaNode *node, HaEffects *fx, HaSet stopped);
 
 /* May this voter elect the sender of a pre-vote or vote? */

@@ -97,6 +97,9 @@ typedef struct HaToken
 /* In the answer to a pre-vote only: it has not reached the end of its WAL since its start. */
 #define HA_BLOCK_RECOVERING 0x400
 
+/* In the answers to a candidate, and in a member's own status if that prevents its election (R56). */
+#define HA_BLOCK_LEFT_EARLY 0x2000000
+
 /* The synchronous rule does without a member that gets no WAL, although it answers, and one that may never lead. */
 #define HA_BLOCKS_SYNC (HA_BLOCK_INCONSISTENT | HA_BLOCK_NO_WAL | HA_BLOCK_WAL_REMOVED | HA_BLOCK_APPLY_DELAY)
 

@@ -136,6 +136,11 @@ typedef struct HaLossWait
 	HaLossBound refused_by; /* a refusing voter's; only for reports, because a witness is not trusted */
 	HaUs blocked_us;		/* since when R45 bars this member, and no better one is heard */
 	bool reported;
+
+	/* Of the voters that have granted in this phase of a campaign (R56). */
+	bool any_left_early;
+	bool any_stayed;
+	bool in_doubt; /* only R56 has kept this member from an election since it last heard a leader */
 } HaLossWait;
 
 /* The phases of a campaign (candidate.h). */
@@ -165,10 +170,15 @@ typedef struct HaNode
 	HaPrng prng;
 	HaUs wake_us; /* BOOTTIME at which a TICK is wanted at the latest */
 
-	/* The caller stores the bound in the background when it changes, and sets it after ha_node_start() (R45). */
-	HaLossBound bound;
+	/* The caller stores these two in the background when they change, and sets them after ha_node_start(). */
+	HaLossBound bound; /* R45 */
+	bool left_early;   /* it was stopped while a leader could still commit, and has not heard from one since (R56) */
 	HaLossWait wait;
 	HaCommitAges ages;
+
+	/* The connections to the other voters (R57). */
+	bool isolated;		 /* too few are connected for a quorum */
+	HaUs reconnected_us; /* when that last ended; 0 = not since the last heartbeat */
 
 	/* As a follower */
 	HaId leader;		   /* of hard.term, 0 = unknown */
@@ -254,6 +264,7 @@ typedef struct HaNode
 	bool fenced;				/* as last noted: the leader's lease has expired */
 	bool broken;				/* held because an invariant did not hold: until the next start */
 	bool stopping;				/* it resigns because the server is being stopped cleanly */
+	HaLsn resigned_lsn;			/* the position that its resignation has named; 0 = it has sent none */
 	HaPeer peer[HA_ID_MAX + 1];
 } HaNode;
 

@@ -180,6 +180,17 @@ outdate_facts(HaNode *node)
 	node->outrun |= ha_node_lease_valid(node, node->now);
 }
 
+static void
+track_connections(HaNode *node, HaSet disconnected)
+{
+	const HaConfig *config = &node->hard.config;
+	bool isolated = !ha_quorum(config, config->voters & ~disconnected, config->voters);
+
+	if (node->isolated && !isolated)
+		node->reconnected_us = node->now.boot_us;
+	node->isolated = isolated;
+}
+
 void
 ha_step(HaNode *node, const HaEvent *event, HaEffects *fx)
 {
@@ -189,6 +200,7 @@ ha_step(HaNode *node, const HaEvent *event, HaEffects *fx)
 	pass_over_gap(node, event->now.boot_us - node->now.boot_us);
 	node->now = event->now;
 	node->wake_us = event->now.boot_us + ha_node_heartbeat_us(node);
+	track_connections(node, event->disconnected);
 
 	switch (event->kind)
 	{

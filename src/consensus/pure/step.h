@@ -43,7 +43,8 @@ typedef struct HaEvent
 	uint64_t generation;
 	HaLsn lsn;
 	HaResignReason reason;
-	HaSet stopped; /* with every event: members whose machine is known to run without their worker */
+	HaSet stopped;		/* with every event: members whose machine is known to run without their worker */
+	HaSet disconnected; /* with every event: members to which there is no connection */
 } HaEvent;
 
 /* One event, to its end. `effects` need not be initialized. event->now must not go back between two steps. */

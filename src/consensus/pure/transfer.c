@@ -129,8 +129,11 @@ take_back(HaNode *node, HaEffects *fx)
 static void
 send_resignation(HaNode *node, HaEffects *fx, HaLsn lsn)
 {
-	HaMessage *m = ha_node_send(node, fx, ha_config_members(&node->hard.config), HA_MESSAGE_RESIGN);
+	HaMessage *m;
 
+	(void) ha_loss_require_all(node);
+	node->resigned_lsn = lsn;
+	m = ha_node_send(node, fx, ha_config_members(&node->hard.config), HA_MESSAGE_RESIGN);
 	m->round_us = node->round_us;
 	m->position = (HaPosition){node->hard.term, lsn};
 	m->stopping = node->stopping;
@@ -155,6 +158,7 @@ ha_transfer_resign(HaNode *node, HaEffects *fx, HaResignReason reason)
 	if (node->role == HA_ROLE_RESIGNING || node->role == HA_ROLE_RESIGNED || node->role == HA_ROLE_REJOINING ||
 		node->role == HA_ROLE_HELD)
 		return;
+	node->resigned_lsn = 0;
 	if (ha_role_leads(node->role))
 	{
 		/* Closing an open gate makes a new generation, which tells when the last commit of the old one has ended. */
@@ -164,6 +168,8 @@ ha_transfer_resign(HaNode *node, HaEffects *fx, HaResignReason reason)
 		return;
 	}
 	ha_node_close(node, fx);
+	if (node->stopping)
+		ha_loss_leave(node);
 	node->phase = HA_PHASE_NONE;
 	node->vote_pending = false;
 	ha_node_move(node, fx, HA_TRIGGER_RESIGN);
@@ -203,6 +209,9 @@ ha_transfer_progress(HaNode *node, HaEffects *fx)
 
 	if (node->borrower != 0)
 		await_borrower(node, fx);
+	/* Commits with synchronous_commit = off reach the disk only after the first resignation. */
+	if (node->role == HA_ROLE_RESIGNED && node->resigned_lsn != 0 && ha_loss_require_all(node))
+		send_resignation(node, fx, node->resigned_lsn);
 	if (node->role == HA_ROLE_RESIGNING || node->role == HA_ROLE_RESIGNED)
 	{
 		/* A commit that never ends must not exclude this member for ever. The others have heard of no resignation then.

@@ -165,6 +165,7 @@ answer(const HaNode *node, HaEffects *fx, const HaMessage *m, HaMessageType type
 
 	r->refusal = why;
 	r->blocks = type == HA_MESSAGE_PREVOTE_R && !node->tail_seen ? HA_BLOCK_RECOVERING : 0;
+	r->blocks |= node->left_early ? HA_BLOCK_LEFT_EARLY : 0;
 	r->position = told_position(node, m, why);
 	r->replay_lsn = incomplete(node) ? 0 : node->pg.whole_lsn;
 	if (ha_version_compare(node->hard.config.version, m->version) > 0)

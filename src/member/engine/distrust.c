@@ -87,7 +87,7 @@ ha_distrust_message(HaEngine *engine, HaMessage *m)
 	m->token = (HaToken){0, 0};
 	m->position = (HaPosition){0, 0};
 	m->primary = false;
-	m->blocks = 0;
+	m->blocks &= HA_BLOCK_LEFT_EARLY; /* it can only make its own vote count less */
 
 	/* It asks around, and so learns that it was removed; but not under a number that is another member's by now. */
 	if (!is_member(engine, &m->incarnation))

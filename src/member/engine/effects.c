@@ -12,6 +12,14 @@
 
 #define TELL_AGAIN_US (600 * 1000 * HA_US_PER_MS)
 
+static HaSet
+without_connection(const HaEngine *engine)
+{
+	return ha_config_members(&engine->node.hard.config) &
+		~(ha_set_of(engine->node.hard.id) | ha_peers_reaches(engine->peers) | ha_peers_reached_by(engine->peers) |
+		  ha_relay_link_reaches(engine));
+}
+
 /* Never returns, whatever the world does: what is not durable must not be spoken of (R4). */
 static _Noreturn void
 give_up(HaEngine *engine, HaStoreError error)
@@ -33,9 +41,7 @@ send_messages(HaEngine *engine)
 		HaSend *send = &engine->effects.send[i];
 		HaId to;
 
-		send->message.unreachable = ha_config_members(&engine->node.hard.config) &
-			~(ha_set_of(engine->node.hard.id) | ha_peers_reaches(engine->peers) | ha_peers_reached_by(engine->peers) |
-			  ha_relay_link_reaches(engine));
+		send->message.unreachable = without_connection(engine);
 		if (send->to & ha_config_arbiter(&engine->node.hard.config))
 			ha_relay_link_send(engine, &send->message);
 		for (HaSet rest = send->to; (to = ha_set_first(rest)) != 0; rest &= rest - 1)
@@ -216,6 +222,7 @@ ha_effects_step(HaEngine *engine, HaEvent *event)
 	engine->stepping = true;
 	event->now = ha_clock_now();
 	event->stopped = ha_peers_stopped(engine->peers);
+	event->disconnected = without_connection(engine) & ~ha_relay_link_recently_reached(engine, event->now.boot_us);
 	ha_step(&engine->node, event, &engine->effects);
 	ha_effects_run(engine);
 	engine->stepping = false;

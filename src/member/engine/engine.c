@@ -111,6 +111,7 @@ ha_engine_open(const HaEngineOptions *options, const HaWorld *world, char *error
 	}
 	ha_bound_file_open(&engine->bound_file, options->state_directory, &engine->node.hard.incarnation);
 	engine->node.bound = engine->bound_file.slot.bound;
+	engine->node.left_early = engine->bound_file.slot.left_early;
 	return engine;
 }
 
@@ -160,7 +161,7 @@ serve_gossip(HaEngine *engine, HaUs now_us)
 static void
 store_bound(HaEngine *engine)
 {
-	ha_bound_file_update(&engine->bound_file, &engine->node.bound);
+	ha_bound_file_update(&engine->bound_file, &engine->node.bound, engine->node.left_early);
 	if (engine->bound_file.error == engine->bound_error)
 		return;
 	engine->bound_error = engine->bound_file.error;
@@ -222,6 +223,12 @@ void
 ha_engine_flush(HaEngine *engine, HaUs limit_us)
 {
 	ha_peers_flush(engine->peers, limit_us);
+}
+
+void
+ha_engine_flush_bound(HaEngine *engine)
+{
+	ha_bound_file_flush(&engine->bound_file, &engine->node.bound, engine->node.left_early);
 }
 
 /* ---- Asking ---- */

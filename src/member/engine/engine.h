@@ -89,7 +89,7 @@ typedef struct HaEngineOptions
 	HaStore *store; /* open; the caller's, who closes it after ha_engine_close() */
 	HaKeyring keys; /* the cluster's, or a witness's own */
 	bool has_own_key;
-	HaMoved moved; /* of a member with data */
+	HaMoved moved;				 /* of a member with data */
 	const char *state_directory; /* in which the store lies */
 	bool has_relay;
 	int relay_socket; /* the owner waits for it, too */
@@ -127,6 +127,9 @@ extern void ha_engine_drained(HaEngine *engine, uint64_t generation, HaLsn lsn);
 
 /* Resignation (S1, S11): lease closed, resignation on its way. Then turn until HA_ROLE_RESIGNED, and flush. */
 extern void ha_engine_resign(HaEngine *engine, HaResignReason reason);
+
+/* Waits until the loss bound is stored. A member that is stopped cleanly calls this after its resignation. */
+extern void ha_engine_flush_bound(HaEngine *engine);
 
 /* Waits until all that is queued for the peers has left, limit_us at the most. The only function that waits. */
 extern void ha_engine_flush(HaEngine *engine, HaUs limit_us);

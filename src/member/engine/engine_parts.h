@@ -39,6 +39,7 @@ typedef struct HaRelayLink
 	int socket;		/* -1 = this process has no relay */
 	HaUuid arbiter; /* whom the rest is about */
 	bool usable;
+	HaUs usable_us; /* when that was last true */
 	char problem[HA_STATUS_PROBLEM_SIZE];
 	HaUs looked_us;
 	HaUs unanswered_us; /* since when; 0 = the last look was answered */
@@ -158,6 +159,9 @@ extern HaUs ha_relay_link_wake_us(const HaEngine *engine);
 
 /* The arbiter, if this member can use it or never needs to. */
 extern HaSet ha_relay_link_reaches(const HaEngine *engine);
+
+/* The arbiter, if it was usable within an election timeout: an election in etcd is not a network outage (R57). */
+extern HaSet ha_relay_link_recently_reached(const HaEngine *engine, HaUs now_us);
 
 /* ---- view.c ---- */
 extern void ha_view_status(const HaEngine *engine, HaStatus *status);

@@ -55,6 +55,7 @@ ha_relay_link_receive(HaEngine *engine)
 		if (packet->kind != HA_RELAY_HEALTH)
 			continue;
 		link->unanswered_us = 0;
+		link->usable_us = link->usable || packet->usable ? ha_clock_now().boot_us : link->usable_us;
 		link->usable = packet->usable;
 		memcpy(link->problem, packet->problem, sizeof(link->problem));
 		ha_fault_clean(link->problem);
@@ -129,4 +130,12 @@ HaSet
 ha_relay_link_reaches(const HaEngine *engine)
 {
 	return engine->relay.usable || engine->relay.socket < 0 ? ha_config_arbiter(&engine->node.hard.config) : 0;
+}
+
+HaSet
+ha_relay_link_recently_reached(const HaEngine *engine, HaUs now_us)
+{
+	HaUs timeout_us = (HaUs) engine->node.times.election_timeout_ms * HA_US_PER_MS;
+
+	return now_us - engine->relay.usable_us < timeout_us ? ha_config_arbiter(&engine->node.hard.config) : 0;
 }

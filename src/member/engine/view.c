@@ -36,6 +36,8 @@ tell_own_blocks(const HaNode *node, HaStatus *status)
 	status->summary[own].replay_lsn = node->pg.replay_lsn;
 	if (node->leader == 0)
 		status->summary[own].missing_bytes = ha_loss_own_missing_bytes(node);
+	if (node->leader == 0 && node->wait.in_doubt)
+		status->summary[own].blocks |= HA_BLOCK_LEFT_EARLY;
 }
 
 void

@@ -162,12 +162,19 @@ static const Words failover_blocked =
 	  "集群暂不可写：%o 缺少上一任主库的提交。请启动 %m（不丢失数据），"
 	  "或在 %o 上运行 pg_haops failover --force（至少丢失 %b 的 WAL）。"},
 	 STATUS};
+static const Words failover_in_doubt =
+	{{"no leader: the cluster waits for %m", "没有主库：集群正在等待 %m"},
+	 {"The cluster takes no writes: the other members were stopped before %m, and may lack its last commits. Start "
+	  "%m, which loses nothing. If it is lost for good, run pg_haops failover --force on %o.",
+	  "集群暂不可写：其他成员先于 %m 停止，可能缺少它最后的提交。请启动 %m（不丢失数据）；"
+	  "如果它无法恢复，请在 %o 上运行 pg_haops failover --force。"},
+	 STATUS};
 
 static const Words *
 words_of(const HaClusterEvent *event)
 {
 	if (event->record->kind == HA_NOTE_FAILOVER_BLOCKED)
-		return &failover_blocked;
+		return event->record->code == HA_EV_FAILOVER_IN_DOUBT ? &failover_in_doubt : &failover_blocked;
 	if (event->drilled)
 		return &failover_drilled;
 	if (event->over && event->kind == HA_CLUSTER_EVENT_FAILOVER)

@@ -214,7 +214,10 @@ check_missing_leader(const Context *c, const HaMember *last)
 	{
 		c->result->force_member = best->id;
 		c->result->force_loss_bytes = best->missing_bytes;
-		add(c, PROBLEM(c, FAILOVER_BLOCKED, last->name, name_of(c, best->id), HA_ARG_BYTES(best->missing_bytes)));
+		if (best->missing_bytes != 0)
+			add(c, PROBLEM(c, FAILOVER_BLOCKED, last->name, name_of(c, best->id), HA_ARG_BYTES(best->missing_bytes)));
+		else
+			add(c, PROBLEM(c, FAILOVER_IN_DOUBT, last->name, name_of(c, best->id)));
 	}
 	else if (c->status->lag_limited)
 		add(c, PROBLEM(c, LAG_LIMIT, last->name));

@@ -189,6 +189,7 @@ ha_event_of_note(const HaNote *note, const char *member_name)
 {
 	char member[HA_NAME_SIZE + 2];
 	uint32_t detail = note->kind == HA_NOTE_ROLE ? HA_EVENT_DETAILS_MAX : 0;
+	HaEventCode code = code_of_note(note->kind);
 	HaEventRecord record;
 
 	for (const HaTransition *way = ha_roles_table; way < ha_roles_table + ha_roles_count; way++)
@@ -198,8 +199,10 @@ ha_event_of_note(const HaNote *note, const char *member_name)
 		snprintf(member, sizeof(member), "\"%s\"", member_name);
 	else
 		ha_arg_int(member, note->member);
-	record = HA_EVENT_WITH(detail, code_of_note(note->kind), member, HA_ARG_INT(note->term), HA_ARG_LSN(note->lsn),
-						   HA_ARG_INT(note->value), HA_ARG_BYTES(note->value), note->sentence);
+	if (code == HA_EV_FAILOVER_BLOCKED && note->value == 0) /* no commit is known to be missing */
+		code = HA_EV_FAILOVER_IN_DOUBT;
+	record = HA_EVENT_WITH(detail, code, member, HA_ARG_INT(note->term), HA_ARG_LSN(note->lsn), HA_ARG_INT(note->value),
+						   HA_ARG_BYTES(note->value), note->sentence);
 	if (record.code == HA_EV_UNKNOWN)
 		ha_event_set_text(&record, "unknown note");
 	else if (detail == HA_EVENT_DETAILS_MAX && note->sentence != NULL)

@@ -353,6 +353,11 @@
 	  .title = {"%o no longer has a problem with etcd", "%o 的 etcd 问题已解除"}, \
 	  .advice = {"Nothing to do.", "无需处理。"}) \
 	X(COPY_FAILED, HA_EVENT_KIND_SERVER, WARNING, "its rewind or clone has failed, and is tried again: %1", \
-	  "回退或克隆失败，正在重试：%1", .explains = HA_BLOCKS_REJOIN)
+	  "回退或克隆失败，正在重试：%1", .explains = HA_BLOCKS_REJOIN) \
+	X(FAILOVER_IN_DOUBT, HA_NOTE_FAILOVER_BLOCKED, CRITICAL, \
+	  "no automatic failover: the other members were stopped before the last leader $1, and may lack its last " \
+	  "commits; start that server, or run \"pg_haops failover --force\"", \
+	  "无法自动切换：其他成员先于上一任主库 %1 停止，可能缺少它最后的提交；请启动该服务器，或运行 " \
+	  "\"pg_haops failover --force\"")
 
 #endif

@@ -59,12 +59,20 @@
 	  "run pg_haops status there; if this member was removed, stop it, and run pg_haops uninstall", \
 	  "在其他成员上运行 pg_haops status；如果本节点已被移除，请停止它并运行 pg_haops uninstall") \
 	X(FAILOVER_BLOCKED, "failover_blocked", CRITICAL, \
-	  "no automatic failover: it would lose more than pg_haops.max_failover_loss allows", \
-	  "无法自动切换：丢失的数据会超过 pg_haops.max_failover_loss", \
+	  "no automatic failover: it would lose commits from before a clean stop, or more than " \
+	  "pg_haops.max_failover_loss allows", \
+	  "无法自动切换：会丢失正常停机前的提交，或丢失的数据超过 pg_haops.max_failover_loss", \
 	  "start %1, which led last: then nothing is lost\n" \
 	  "if it is lost for good: pg_haops failover --force on %2 loses at least %3 of WAL", \
 	  "启动上一任主库 %1：不会丢失数据\n" \
 	  "如果它无法恢复：在 %2 上运行 pg_haops failover --force，至少丢失 %3 的 WAL") \
+	X(FAILOVER_IN_DOUBT, "failover_blocked", CRITICAL, \
+	  "no automatic failover: the other members were stopped before %1, and may lack its last commits", \
+	  "无法自动切换：其他成员先于 %1 停止，可能缺少它最后的提交", \
+	  "start %1, which led last: then nothing is lost\n" \
+	  "if it is lost for good: run pg_haops failover --force on %2, which may lose commits", \
+	  "启动上一任主库 %1：不会丢失数据\n" \
+	  "如果它无法恢复：在 %2 上运行 pg_haops failover --force，可能丢失部分提交") \
 	X(FENCED, "fenced", CRITICAL, "%1 takes no writes: no majority answers it", "%1 不接受写入：应答的成员不足多数", \
 	  "start the others; if they are lost for good: pg_haops failover --force", \
 	  "启动其他成员；如果它们无法恢复，运行 pg_haops failover --force") \

@@ -162,7 +162,9 @@ ha_readiness_least_loss(const HaStatus *status, HaSet heard)
 		if (best == NULL || ha_position_compare(member->position, best->position) > 0)
 			best = member;
 	}
-	return status->leader == 0 && best != NULL && best->missing_bytes != 0 ? best : NULL;
+	if (status->leader != 0 || best == NULL)
+		return NULL;
+	return best->missing_bytes != 0 || (best->blocks & HA_BLOCK_LEFT_EARLY) != 0 ? best : NULL;
 }
 
 /* One that is never synchronous is mostly far away, so it is the second choice among equals. */

@@ -22,7 +22,7 @@ exchange(uint8_t member, HaLsn lsn)
 
 	ha_bound_file_open(&file, folder.path, &incarnation);
 	found = file.slot.bound.required.lsn;
-	ha_bound_file_update(&file, &(HaLossBound){7, {7, lsn}, {7, lsn}});
+	ha_bound_file_update(&file, &(HaLossBound){7, {7, lsn}, {7, lsn}}, false);
 	assert_true(ha_bound_file_close(&file));
 	assert_int_equal(file.error, 0);
 	return found;
@@ -50,10 +50,35 @@ test_the_newest_whole_slot_counts(void **state)
 	folder_remove(&folder);
 }
 
+static void
+test_a_member_that_left_early_remembers_it(void **state)
+{
+	HaUuid incarnation = sample_uuid(1);
+	HaBoundFile file;
+
+	(void) state;
+	folder_make(&folder);
+	assert_int_equal(exchange(1, 100), 0);
+
+	ha_bound_file_open(&file, folder.path, &incarnation);
+	assert_false(file.slot.left_early);
+	ha_bound_file_flush(&file, &(HaLossBound){7, {7, 100}, {7, 100}}, true);
+	assert_true(ha_bound_file_close(&file));
+
+	ha_bound_file_open(&file, folder.path, &incarnation);
+	assert_true(file.slot.left_early);
+	assert_int_equal(file.slot.bound.required.lsn, 100);
+	assert_true(ha_bound_file_close(&file));
+	folder_remove(&folder);
+}
+
 int
 main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_newest_whole_slot_counts)};
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_the_newest_whole_slot_counts),
+		cmocka_unit_test(test_a_member_that_left_early_remembers_it),
+	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
