@@ -244,6 +244,7 @@ add_stanza(HaCatalog *catalog, HaFault *fault)
 		if (backup == NULL)
 			return ha_fault(fault, NULL, "there is no memory");
 		read_note(catalog->repository, backup);
+		backup->has_damaged_files = backup->state == HA_BACKUP_DAMAGED;
 		ha_pgbackrest_read_backup(entry, backup);
 		snprintf(backup->prior, sizeof(backup->prior), "%s", ha_json_text(entry, "prior"));
 		if (backup->end_lsn == 0)
@@ -322,6 +323,23 @@ find_parent(HaCatalog *catalog, int index)
 		judge(backup, HA_BACKUP_DAMAGED, "the backup on which it builds is damaged");
 }
 
+/* pgBackRest's own check can overlook that an incremental backup refers to damaged files. */
+static void
+find_prior(HaCatalog *catalog, int index)
+{
+	HaBackup *backup = &catalog->backup[index];
+	int prior = ha_catalog_find(catalog, backup->prior);
+
+	if (prior < 0 || prior >= index)
+		return;
+	backup->parent = prior;
+	if (ha_backup_is_usable(backup) && catalog->backup[prior].has_damaged_files)
+	{
+		judge(backup, HA_BACKUP_DAMAGED, "the backup on which it builds is damaged");
+		backup->has_damaged_files = true;
+	}
+}
+
 /* An incremental backup that was restored proves those on which it builds. */
 static void
 find_proof(HaCatalog *catalog, int index)
@@ -375,8 +393,8 @@ ha_catalog_open(HaCatalog *catalog, const HaRepository *repository, HaFault *fau
 	{
 		if (catalog->backup[i].parent_lsn != 0)
 			find_parent(catalog, i);
-		else if (ha_catalog_find(catalog, catalog->backup[i].prior) < i)
-			catalog->backup[i].parent = ha_catalog_find(catalog, catalog->backup[i].prior);
+		else
+			find_prior(catalog, i);
 		find_proof(catalog, i);
 		if (!check_line(catalog, &catalog->backup[i], fault))
 			return false;

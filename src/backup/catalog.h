@@ -52,10 +52,11 @@ typedef struct HaBackup
 	HaLsn start_lsn;
 	HaLsn end_lsn;
 	HaTli start_tli;
-	HaTli tli;		   /* of its end */
-	int64_t proven_us; /* the last drill that passed; 0 = none */
-	bool away;		   /* only its note is there */
-	const char *doubt; /* why its last drill has failed, in the catalog; NULL = it has not */
+	HaTli tli;				/* of its end */
+	int64_t proven_us;		/* the last drill that passed; 0 = none */
+	bool has_damaged_files; /* in a stanza: its own, or those of a parent; missing WAL does not count */
+	bool away;				/* only its note is there */
+	const char *doubt;		/* why its last drill has failed, in the catalog; NULL = it has not */
 } HaBackup;
 
 typedef struct HaCatalog

@@ -30,6 +30,7 @@ typedef struct HaRepository
 	char programs[PATH_MAX];	  /* empty until ha_repository_find_programs() */
 	HaTeller teller;
 	const char *aside; /* NULL, or see ha_repository_look_aside() */
+	HaTli timeline;	   /* whose history to follow in a stanza; 0 = see pgbackrest/timeline.h */
 
 	/* From the file `cluster` */
 	uint64_t system_id;

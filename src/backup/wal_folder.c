@@ -153,8 +153,9 @@ ha_wal_folder_note_received(const HaRepository *repository, HaTli tli, HaLsn lsn
 
 static bool
 open_folder(HaWalFolder *folder, const HaRepository *repository, const char *below, const char *received,
-			const json_t *archived, HaFault *fault)
+			const json_t *listing, HaFault *fault)
 {
+	HaTli chosen = (HaTli) json_integer_value(json_object_get(listing, "timeline"));
 	unsigned noted[3] = {0};
 	uint16_t of = 0;
 	HaTli tli = 1;
@@ -162,11 +163,12 @@ open_folder(HaWalFolder *folder, const HaRepository *repository, const char *bel
 	if (received != NULL && strcmp(below, "wal") == 0 && repository->aside == NULL &&
 		sscanf(received, "%9u %8X/%8X", &noted[0], &noted[1], &noted[2]) != 3)
 		noted[0] = 0;
-	if (!list(folder, repository, below, archived, &tli, &of, fault))
+	if (!list(folder, repository, below, json_object_get(listing, "segments"), &tli, &of, fault))
 		return false;
 	for (size_t i = 0; of == 0 && i < folder->files.count; i++)
 		tli = folder->files.file[i].tli > tli ? folder->files.file[i].tli : tli;
 	tli = noted[0] > tli ? noted[0] : tli;
+	tli = chosen != 0 ? chosen : tli;
 	folder->line = malloc(sizeof(HaLine));
 	if (folder->line == NULL || !ha_wal_folder_read_line(path_of(folder, of).text, tli, folder->line))
 		return ha_fault_lasting(fault, "restart the backup server, or copy that file from the repository's notes",
@@ -190,8 +192,7 @@ ha_wal_folder_open(HaWalFolder *folder, const HaRepository *repository, const ch
 bool
 ha_wal_folder_open_archive(HaWalFolder *folder, const HaRepository *repository, const json_t *listing, HaFault *fault)
 {
-	return open_folder(folder, repository, "wal", ha_json_text(listing, "received"),
-					   json_object_get(listing, "segments"), fault);
+	return open_folder(folder, repository, "wal", ha_json_text(listing, "received"), listing, fault);
 }
 
 void

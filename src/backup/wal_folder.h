@@ -15,7 +15,7 @@ typedef struct HaWalFolder
 	const HaRepository *repository;
 	HaPath path;
 	HaWalFiles files;
-	HaLine *line;	/* of its newest history file */
+	HaLine *line;	/* of its newest history file, or of a listing's timeline */
 	HaLsn received; /* so far the WAL has once been there; 0 = not known */
 	int aside_count;
 	struct dirent **aside; /* with repository->aside: file.folder - 1 is an index of these */

@@ -7,35 +7,99 @@
 
 #include "backup/daemon/parts.h"
 #include "common/clock.h"
+#include "backup/pgbackrest/listing.h"
 #include "backup/pgbackrest/pgbackrest.h"
+#include "backup/pgbackrest/timeline.h"
 #include "common/process.h"
 
+#define TURN_US (200 * HA_US_PER_MS)
 #define REPORTS_PER_LISTING 3
 #define REST_FACTOR 10 /* a large archive is listed less often */
+
+static HaTli
+highest_listed(const HaBackupServer *server)
+{
+	json_t *listing = ha_repository_note(&server->repository, HA_PGBACKREST_NOTE);
+	HaTli highest = (HaTli) json_integer_value(json_object_get(listing, "highest_timeline"));
+
+	json_decref(listing);
+	return highest;
+}
+
+/* A timeline that was listed before the leader has answered, and is higher than the leader's, is another server's. */
+static void
+note_timeline(const HaBackupServer *server)
+{
+	static HaFault said;
+	static HaLine line;
+	HaBackupMember leader = server->board->leader;
+	HaTli archived = highest_listed(server);
+	HaFault fault = {.text = ""};
+	const char *history = NULL;
+	HaTli tli = 0;
+	char *rest;
+
+	if (leader.port == 0)
+		return;
+	rest = ha_backup_ask(server, leader, NULL, &fault, "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)");
+	if (rest != NULL)
+	{
+		tli = (HaTli) strtoul(ha_backup_next(&rest), NULL, 16);
+		history = ha_backup_ask_history(server, leader, tli, &line, &fault);
+	}
+	if (history != NULL && ha_pgbackrest_note_timeline(&server->repository, tli, history, archived, &fault))
+		ha_backup_complain(server, &said, NULL);
+	else if (!ha_process_interrupted())
+	{
+		ha_fault_prefix(&fault, "could not note the leader's timeline: ");
+		ha_backup_complain(server, &said, &fault);
+	}
+}
+
+/* The scheduler waits for a listing of the leader's timeline, so a change of that ends the pause. */
+static bool
+pause_listing(const HaBackupServer *server, HaUs rest_us, HaTli tli)
+{
+	HaUs until_us = ha_clock_now().mono_us + rest_us;
+
+	while (ha_process_pause(TURN_US))
+	{
+		if (ha_clock_now().mono_us >= until_us || server->board->leader_tli != tli)
+			return true;
+	}
+	return false;
+}
 
 void
 ha_backup_list(const HaBackupServer *server)
 {
 	HaUs rest_us;
+	HaTli tli;
 
 	do
 	{
 		HaUs began_us = ha_clock_now().mono_us;
-		bool ok = ha_pgbackrest_refresh(&server->repository, &(HaFault){0});
+		HaTli listed = highest_listed(server);
+		bool ok;
+
+		tli = server->board->leader_tli;
+		note_timeline(server);
+		ok = ha_pgbackrest_refresh(&server->repository, &(HaFault){0});
+		if (highest_listed(server) > listed)
+			note_timeline(server);
 
 		rest_us = ok ? REST_FACTOR * (ha_clock_now().mono_us - began_us) : 0;
 		if (rest_us < REPORTS_PER_LISTING * server->order->report_every_us)
 			rest_us = REPORTS_PER_LISTING * server->order->report_every_us;
 		if (rest_us > REST_FACTOR * REPORTS_PER_LISTING * server->order->report_every_us)
 			rest_us = (HaUs) REST_FACTOR * REPORTS_PER_LISTING * server->order->report_every_us;
-	} while (ha_process_pause(rest_us));
+	} while (pause_listing(server, rest_us, tli));
 }
 
 /* The slot of a built-in engine that ran before would keep WAL for nobody. */
 bool
-ha_backup_follow_archive(const HaBackupServer *server, const HaCatalog *catalog, HaFault *fault)
+ha_backup_follow_archive(const HaBackupServer *server, HaFault *fault)
 {
-	HaTli listed = catalog->wal.line->tli[catalog->wal.line->count - 1];
 	char *rest = ha_backup_ask(server, server->board->leader, NULL, fault,
 							   "SELECT archived_lsn, archived_timeline, left(pg_walfile_name(pg_current_wal_lsn()), 8)"
 							   " FROM haops_internal.archive_progress();"
@@ -52,10 +116,6 @@ ha_backup_follow_archive(const HaBackupServer *server, const HaCatalog *catalog,
 	tli = (HaTli) strtoul(ha_backup_next(&rest), NULL, 16);
 	if (lsn == 0)
 		return ha_fault(fault, NULL, "archive_mode is off on the leader");
-	if (listed > tli)
-		return ha_fault(fault, NULL,
-						"the archive has timeline %u, but the leader is on %u: another server archives to this stanza",
-						(unsigned) listed, (unsigned) tli);
 	server->board->received_lsn = lsn;
 	if (archived == tli)
 		ha_wal_folder_note_received(&server->repository, tli, lsn);

@@ -104,6 +104,10 @@ extern void ha_backup_complain(const HaBackupServer *server, HaFault *last, cons
 
 /* ---- wal.c ---- */
 
+/* The text of the leader's history file, valid until the next call, and its line. NULL with a fault. */
+extern const char *
+ha_backup_ask_history(const HaBackupServer *server, HaBackupMember leader, HaTli tli, HaLine *line, HaFault *fault);
+
 /* Makes wal/ fit the history of the leader's timeline, and stores that. No receiver may run. */
 extern bool ha_backup_follow_line(const HaBackupServer *server, HaBackupMember leader, HaTli tli, HaFault *fault);
 
@@ -134,6 +138,33 @@ extern bool ha_backup_choose_source(const HaBackupServer *server, HaBackupSource
 extern bool
 ha_backup_await_source(const HaBackupServer *server, const HaBackupSource *source, bool fresh, HaFault *fault);
 
+/* ---- urgency.c ---- */
+
+/* Why a full backup cannot wait for its turn. */
+typedef struct HaUrgency
+{
+	const char *code; /* stored in the notes */
+	const char *text;
+} HaUrgency;
+
+/* NULL = it can wait. */
+extern const HaUrgency *ha_backup_urgency(const HaBackupServer *server, const HaCatalog *catalog);
+
+/* A full backup for one urgency, in the present state of the cluster. The key is empty without an urgency. */
+typedef struct HaRemedy
+{
+	char key[80];
+} HaRemedy;
+
+extern HaRemedy ha_backup_remedy_for(const HaBackupServer *server, const HaUrgency *urgency);
+
+/* Notes that it has been tried. That is forgotten when nothing is urgent any more. */
+extern void ha_backup_note_remedy(const HaBackupServer *server, const HaRemedy *remedy);
+extern void ha_backup_forget_remedies(const HaBackupServer *server, const HaCatalog *catalog);
+
+/* When it was last tried; 0 = not since the urgency began. */
+extern int64_t ha_backup_remedied_us(const HaBackupServer *server, const HaRemedy *remedy);
+
 /* ---- expire.c ---- */
 
 /* At most one chain, and the WAL that no backup needs. The caller holds HA_LOCK_REMOVE. */
@@ -153,8 +184,8 @@ extern void ha_backup_schedule(const HaBackupServer *server);
 extern void ha_backup_report(const HaBackupServer *server);
 extern void ha_backup_list(const HaBackupServer *server);
 
-/* Of the reporter, with a stanza: notes how far the leader has archived. False if the archive is not the leader's. */
-extern bool ha_backup_follow_archive(const HaBackupServer *server, const HaCatalog *catalog, HaFault *fault);
+/* Of the reporter, with a stanza: notes how far the leader has archived. */
+extern bool ha_backup_follow_archive(const HaBackupServer *server, HaFault *fault);
 
 /*
  * A full backup, or one that builds on `parent` if that can be done. `fresh`: it needs no WAL from before now, at the

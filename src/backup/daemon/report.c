@@ -153,7 +153,7 @@ turn(const HaBackupServer *server)
 	HaFault fault = {.text = ""};
 	HaCatalog catalog;
 	bool readable = ha_catalog_open(&catalog, &server->repository, &trouble) &&
-		(catalog.listing == NULL || ha_backup_follow_archive(server, &catalog, &trouble));
+		(catalog.listing == NULL || ha_backup_follow_archive(server, &trouble));
 	bool ok = ha_backup_learn(server, server->board->leader, &fault);
 	char *text = ok ? compose(server, &catalog, readable ? NULL : &trouble) : NULL;
 

@@ -1,7 +1,7 @@
 /*
  * schedule.c: the backup server's scheduler: one backup or drill at a time, and what has expired.
  *
- * What is due follows from the catalog alone, so nothing is forgotten or done twice after a restart.
+ * What is due follows from the repository alone, so nothing is forgotten or done twice after a restart.
  */
 #include <stdio.h>
 #include <unistd.h>
@@ -29,6 +29,7 @@ typedef struct Scheduler
 	const HaRepository *repository;
 	HaDrill drill;
 	HaCatalog catalog;
+	const HaUrgency *urgency; /* by that catalog */
 	Pause backups;
 	Pause drills;
 	Pause checks;
@@ -36,6 +37,7 @@ typedef struct Scheduler
 	bool may_expire;
 	HaUs expired_us;
 	HaFault said;
+	HaFault said_in_vain;
 } Scheduler;
 
 static void
@@ -85,31 +87,38 @@ due_us(const Scheduler *s, int64_t last_us, HaUs every_us, int64_t now_us)
 	return ha_retention_due_us(last_us, anchor_us, every_us, now_us);
 }
 
-/* Why a full backup can't wait for its turn; NULL = it can. */
-static const char *
-urgency(const Scheduler *s)
+/* A listing of another history would show the cluster's backups as discarded. */
+static bool
+follows_leader(const Scheduler *s)
 {
-	const HaBackup *newest = ha_catalog_newest(&s->catalog, false);
-	const char *tablespaces = s->server->board->tablespaces;
-	const json_t *drill = json_array_get(s->catalog.drills, json_array_size(s->catalog.drills) - 1);
-	json_t *windows;
-	bool broken;
+	const HaLine *line = s->catalog.wal.line;
 
-	if (newest == NULL)
-		return "there is no backup";
-	for (const HaBackup *later = newest; later < s->catalog.backup + s->catalog.count; later++)
+	return s->catalog.listing == NULL || line->tli[line->count - 1] == s->server->board->leader_tli;
+}
+
+/*
+ * With retention by count, each full backup makes an older one expire. So one that has not ended an urgency is repeated
+ * only on schedule, or when a person asks.
+ */
+static int64_t
+full_due_us(Scheduler *s, const HaUrgency *urgent, const HaRemedy *remedy, int64_t now_us)
+{
+	HaUs every_us = s->server->order->full_every_us;
+	int64_t remedied_us;
+	HaFault fault;
+
+	if (urgent == NULL)
 	{
-		if (later->state == HA_BACKUP_DAMAGED)
-			return "the newest backup is damaged";
+		ha_backup_complain(s->server, &s->said_in_vain, NULL);
+		return due_us(s, ha_catalog_newest(&s->catalog, true)->started_us, every_us, now_us);
 	}
-	if (tablespaces[0] != '\0' && newest->tablespaces[0] != '\0' && strcmp(tablespaces, newest->tablespaces) != 0)
-		return "the tablespaces have changed";
-	if (json_is_true(json_object_get(drill, "needs_backup")) && strcmp(ha_json_text(drill, "backup"), newest->id) == 0)
-		return "a tablespace was created, which keeps drills from replaying the WAL";
-	windows = ha_catalog_windows(&s->catalog);
-	broken = ha_json_text(json_array_get(windows, json_array_size(windows) - 1), "end_reason")[0] != '\0';
-	json_decref(windows);
-	return broken ? "the WAL after the newest backup has a hole" : NULL;
+	remedied_us = ha_backup_remedied_us(s->server, remedy);
+	if (remedied_us == 0)
+		return now_us;
+	ha_fault(&fault, "find the cause, then run SELECT haops.backup_now('full')",
+			 "a full backup has not helped, so the next one waits for the schedule: %s", urgent->text);
+	ha_backup_complain(s->server, &s->said_in_vain, &fault);
+	return due_us(s, remedied_us, every_us, now_us);
 }
 
 /* After a change of timeline a summary of WAL can be stale, in releases before the autumn of 2026. */
@@ -145,10 +154,10 @@ back_up(Scheduler *s, int64_t now_us)
 {
 	const HaBackupOrder *order = s->server->order;
 	HaBackupBoard *board = s->server->board;
-	const HaBackup *full = ha_catalog_newest(&s->catalog, true);
 	const HaBackup *parent = NULL;
-	const char *urgent = urgency(s);
-	int64_t full_us = urgent != NULL ? now_us : due_us(s, full->started_us, order->full_every_us, now_us);
+	const HaUrgency *urgent = s->urgency;
+	HaRemedy remedy = ha_backup_remedy_for(s->server, urgent);
+	int64_t full_us = full_due_us(s, urgent, &remedy, now_us);
 	int64_t incremental_us = urgent == NULL && (board->summarizes || ha_repository_has_stanza(s->repository)) ?
 		due_us(s, ha_catalog_newest(&s->catalog, false)->started_us, order->incremental_every_us, now_us) :
 		INT64_MAX;
@@ -157,16 +166,20 @@ back_up(Scheduler *s, int64_t now_us)
 	board->next_backup_us = full_us < incremental_us ? full_us : incremental_us;
 	if (requests == 0 && board->next_backup_us > now_us)
 		s->backups = (Pause){0};
-	if (board->state != HA_RECEIVER_RECEIVING || ha_process_interrupted() ||
+	if (board->state != HA_RECEIVER_RECEIVING || !follows_leader(s) || ha_process_interrupted() ||
 		(requests == 0 && (board->next_backup_us > now_us || !is_over(&s->backups))))
 		return false;
 	board->requests &= ~requests;
 	if (urgent != NULL)
-		ha_repository_say(s->repository, "a full backup is taken: %s", urgent);
-	if (full_us > now_us && (requests & HA_REQUEST_FULL) == 0)
+		ha_repository_say(s->repository, "a full backup is taken: %s", urgent->text);
+	if (urgent == NULL && full_us > now_us && (requests & HA_REQUEST_FULL) == 0)
 		parent = choose_parent(s);
 	if (ha_backup_take(s->server, parent, urgent != NULL) && parent == NULL)
+	{
 		s->may_expire = true;
+		if (urgent != NULL)
+			ha_backup_note_remedy(s->server, &remedy);
+	}
 	lengthen(&s->backups);
 	return true;
 }
@@ -288,8 +301,12 @@ ha_backup_schedule(const HaBackupServer *server)
 			ha_backup_complain(server, &s.said, &fault);
 		else if (!(worked = tidy_up(&s)))
 		{
-			/* Backups that follow each other without a pause must not keep the drills out. */
 			expire(&s);
+			s.urgency = ha_backup_urgency(server, &s.catalog);
+			if (s.urgency == NULL)
+				ha_backup_forget_remedies(server, &s.catalog);
+
+			/* Backups that follow each other without a pause must not keep the drills out. */
 			drilled = !drilled && drill(&s, now_us);
 			worked = drilled || back_up(&s, now_us) || (drilled = drill(&s, now_us));
 		}

@@ -264,11 +264,10 @@ follow(const HaBackupServer *server, HaBackupMember leader, const HaLine *line, 
 	return ok;
 }
 
-bool
-ha_backup_follow_line(const HaBackupServer *server, HaBackupMember leader, HaTli tli, HaFault *fault)
+const char *
+ha_backup_ask_history(const HaBackupServer *server, HaBackupMember leader, HaTli tli, HaLine *line, HaFault *fault)
 {
 	static char answer[HISTORY_BYTES_MAX];
-	static HaLine line;
 	const char *history = "";
 
 	if (tli > 1)
@@ -276,13 +275,23 @@ ha_backup_follow_line(const HaBackupServer *server, HaBackupMember leader, HaTli
 		if (!ha_pgconn_command(ha_backup_conninfo(server, leader, HA_LOGIN_DATABASE).text,
 							   ha_path("TIMELINE_HISTORY %u", (unsigned) tli).text, answer, sizeof(answer), COMMAND_US,
 							   fault))
-			return false;
+			return NULL;
 		history = answer + strcspn(answer, "\t");
 		history += *history == '\t';
 	}
-	if (!ha_windows_parse_line(history, tli, &line))
-		return ha_fault(fault, NULL, "the history of timeline %u is not understood", (unsigned) tli);
-	return follow(server, leader, &line, history, fault);
+	if (ha_windows_parse_line(history, tli, line))
+		return history;
+	ha_fault(fault, NULL, "the history of timeline %u is not understood", (unsigned) tli);
+	return NULL;
+}
+
+bool
+ha_backup_follow_line(const HaBackupServer *server, HaBackupMember leader, HaTli tli, HaFault *fault)
+{
+	static HaLine line;
+	const char *history = ha_backup_ask_history(server, leader, tli, &line, fault);
+
+	return history != NULL && follow(server, leader, &line, history, fault);
 }
 
 /* ---- What keeps a receiver from beginning ---- */

@@ -137,6 +137,10 @@ ha_pgbackrest_open(HaRepository *repository, const char *directory, const HaStan
 	if (ha_repository_has_stanza(repository) && geteuid() == 0)
 		return ha_fault(fault, "run it as the user who owns the backups",
 						"root would leave files that the backup server cannot read");
+	if (options->timeline != 0 && !ha_repository_has_stanza(repository))
+		return ha_fault(fault, "--aside reaches WAL that a failover has discarded",
+						"--timeline needs a pgBackRest stanza: this repository holds only the cluster's history");
+	repository->timeline = (HaTli) options->timeline;
 	if (repository->system_id != 0)
 		return true;
 	info = ha_pgbackrest_info(repository, fault);

@@ -12,6 +12,7 @@ typedef struct HaStanzaOptions
 	const char *name;
 	const char *config;
 	long repo;
+	long timeline;
 } HaStanzaOptions;
 
 /* Applies them to an open repository. Only a new one can get a stanza. */

@@ -1,7 +1,6 @@
 /*
  * listing.c: see listing.h.
  */
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,6 +8,7 @@
 
 #include "backup/pgbackrest/command.h"
 #include "backup/pgbackrest/listing.h"
+#include "backup/pgbackrest/timeline.h"
 #include "backup/pure/pgbackrest_error.h"
 #include "common/files.h"
 
@@ -101,71 +101,34 @@ list_backups(const HaRepository *repository, const json_t *info)
 	return backups;
 }
 
-static bool
-fetch_history(const HaRepository *repository, HaTli tli, HaFault *fault)
-{
-	HaPath path = ha_repository_path(repository, "wal/%08X.history", (unsigned) tli);
-	size_t count = 0;
-	char *text;
-	bool ok;
-
-	if (tli <= 1 || ha_files_exists(path.text))
-		return true;
-	text = ha_pgbackrest_fetch(repository, strrchr(path.text, '/') + 1, &count, fault);
-	ok = text != NULL &&
-		(count == 0 || ha_files_write(path.text, text, count, 0600) || ha_files_exists(path.text) ||
-		 ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno)));
-	free(text);
-	return ok;
-}
-
-/*
- * PostgreSQL archives a history file once, so an archive that was begun later lacks it. With all WAL on one timeline,
- * recovery does not need the ancestors.
- */
-static void
-assume_history(const HaRepository *repository, const json_t *segments, const char *received)
-{
-	const char *first = json_string_value(json_array_get(segments, 0));
-	const char *last = json_string_value(json_array_get(segments, json_array_size(segments) - 1));
-	unsigned long tli = first != NULL ? strtoul(ha_path("%.8s", first).text, NULL, 16) :
-		received != NULL			  ? strtoul(received, NULL, 10) :
-										0;
-	HaPath path = ha_repository_path(repository, "wal/%08lX.history", tli);
-	HaPath line = ha_path("%lu\t0/1\tbefore this archive\n", tli - 1);
-
-	if (tli > 1 && (first == NULL || strncmp(first, last, 8) == 0) && !ha_files_exists(path.text))
-		(void) ha_files_write(path.text, line.text, strlen(line.text), 0600);
-}
-
 /* "info" names only the first and the last one. A segment is stored as FOLDER/NAME-CHECKSUM.EXTENSION. */
 static json_t *
-list_segments(const HaRepository *repository, const json_t *info, HaFault *fault)
+list_archive(const HaRepository *repository, const json_t *info, HaFault *fault)
 {
 	HaPath folder = ha_path("archive/%s/%s", repository->stanza.name,
 							ha_json_text(ha_json_last(info, "archive"), "id"));
 	char *text = ha_pgbackrest_run(repository, (const char *const[]){"repo-ls", "--recurse", folder.text, NULL},
 								   LIST_US, fault);
-	json_t *segments = text != NULL ? json_array() : NULL;
-	HaTli newest = 1;
+	json_t *listing = text != NULL ? json_pack("{s[] s[]}", "segments", "histories") : NULL;
+	HaTli highest = 1;
 
 	fault->lasting = false;
 	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;)
 	{
 		const char *name = strrchr(line, '/');
-		char *ending;
-		HaTli tli = (HaTli) strtoul(line, &ending, 16);
+		HaTli tli = (HaTli) strtoul(ha_path("%.8s", line).text, NULL, 16);
 
-		if (strcmp(ending, ".history") == 0 && tli > newest)
-			newest = tli;
+		if (strlen(line) > 8 && strcmp(line + 8, ".history") == 0)
+			json_array_append_new(json_object_get(listing, "histories"), json_string(line));
 		else if (name != NULL && strchr(name, '-') != NULL && strstr(name, ".tmp") == NULL)
-			json_array_append_new(segments, json_stringn(name + 1, strcspn(name + 1, "-")));
+			json_array_append_new(json_object_get(listing, "segments"), json_stringn(name + 1, strcspn(name + 1, "-")));
+		else
+			continue;
+		highest = tli > highest ? tli : highest;
 	}
 	free(text);
-	if (fetch_history(repository, newest, fault))
-		return segments;
-	json_decref(segments);
-	return NULL;
+	json_object_set_new(listing, "highest_timeline", json_integer(highest));
+	return listing;
 }
 
 static json_t *
@@ -185,8 +148,7 @@ read_listing(const HaRepository *repository, HaFault *fault)
 json_t *
 ha_pgbackrest_list(const HaRepository *repository, HaFault *fault)
 {
-	json_t *listing = NULL;
-	json_t *segments;
+	json_t *listing;
 	json_t *info;
 	char *received;
 
@@ -194,14 +156,17 @@ ha_pgbackrest_list(const HaRepository *repository, HaFault *fault)
 		return read_listing(repository, fault);
 	received = ha_files_read(ha_repository_path(repository, "notes/received").text, 64, NULL);
 	info = ha_pgbackrest_info(repository, fault);
-	segments = info != NULL ? list_segments(repository, info, fault) : NULL;
-	if (segments != NULL)
+	listing = info != NULL ? list_archive(repository, info, fault) : NULL;
+	if (listing != NULL)
 	{
-		assume_history(repository, segments, received);
-		listing = json_pack("{so* so so}", "received", json_string(received), "backups", list_backups(repository, info),
-							"segments", segments);
+		json_object_set_new(listing, "backups", list_backups(repository, info));
+		if (received != NULL)
+			json_object_set_new(listing, "received", json_string(received));
 	}
 	free(received);
 	json_decref(info);
-	return listing;
+	if (listing != NULL && ha_pgbackrest_choose_timeline(repository, listing, fault))
+		return listing;
+	json_decref(listing);
+	return NULL;
 }

@@ -11,7 +11,10 @@
 /* The stanza's part of "info", the caller's. NULL if it cannot be read, or is another cluster's. */
 extern json_t *ha_pgbackrest_info(const HaRepository *repository, HaFault *fault);
 
-/* "backups" as in "info", and the names of the archived "segments"; fetches the newest history file into wal/. */
+/*
+ * "backups" as in "info", the names of the archived "segments" and "histories", their "highest_timeline", and the
+ * cluster's "timeline" (timeline.h).
+ */
 extern json_t *ha_pgbackrest_list(const HaRepository *repository, HaFault *fault);
 
 #endif

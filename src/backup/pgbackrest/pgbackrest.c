@@ -9,6 +9,7 @@
 
 #include "backup/pgbackrest/command.h"
 #include "backup/pgbackrest/listing.h"
+#include "backup/pgbackrest/timeline.h"
 #include "common/clock.h"
 #include "common/process.h"
 #include "common/pure/foreign_message.h"
@@ -23,6 +24,7 @@ ha_pgbackrest_refresh(const HaRepository *repository, HaFault *fault)
 	bool ok;
 
 	live.listed_only = false;
+	live.timeline = ha_pgbackrest_noted_timeline(repository);
 	ok = ha_catalog_open(&catalog, &live, fault);
 	if (ok)
 	{

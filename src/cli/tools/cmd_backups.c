@@ -40,6 +40,7 @@ static const HaOption options[] =
 	 {"aside", HA_OPTION_TEXT, &given.aside, "NAME", "use the WAL that was set aside in aside/NAME", 0, 0},
 	 {"until", HA_OPTION_TEXT, &given.until, "TIME", "list commits up to this time", 0, 0},
 	 HA_STANZA_OPTIONS(given.stanza),
+	 HA_TIMELINE_OPTION(given.stanza),
 	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
@@ -282,6 +283,7 @@ static const HaOption drill_options[] =
 	 {"preload", HA_OPTION_TEXT, &drill.preload, "LIBRARIES", "shared_preload_libraries of the drill (none)", 0, 0},
 	 {"json", HA_OPTION_FLAG, &given.json, NULL, "print the result as JSON", 0, 0},
 	 HA_STANZA_OPTIONS(given.stanza),
+	 HA_TIMELINE_OPTION(given.stanza),
 	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 

@@ -68,6 +68,7 @@ static const HaOption options[] =
 	 {"cluster", HA_OPTION_TEXT, &given.cluster, "NAME", "the new cluster's name (that of the old one)", 0, 0},
 	 {"preload", HA_OPTION_TEXT, &restore.preload, "LIBRARIES", "libraries that the recovery needs (none)", 0, 0},
 	 HA_STANZA_OPTIONS(given.stanza),
+	 HA_TIMELINE_OPTION(given.stanza),
 	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
