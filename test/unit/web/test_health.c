@@ -121,6 +121,12 @@ no_readers_for_a_standby_that_has_diverged_or_is_unknown(void **state)
 	status->role = HA_ROLE_REJOINING;
 	EXPECT("/replica", NULL, NO);
 	status->role = HA_ROLE_FOLLOWER;
+	status->pg.told_blocks = HA_BLOCK_WAL_REMOVED;
+	EXPECT("/replica", NULL, NO);
+	status->pg.told_blocks = HA_BLOCK_NEEDS_CLONE;
+	EXPECT("/read-only", NULL, NO);
+	status->pg.told_blocks = 0;
+	EXPECT("/replica", NULL, YES);
 	snapshot.now_us += 4000000;
 	EXPECT("/replica", NULL, NO);
 	EXPECT("/liveness", NULL, NO);
