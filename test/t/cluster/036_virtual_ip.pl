@@ -84,6 +84,9 @@ settle('start');
 $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($leader), '--to', $standby);
 settle('switchover');
 
+$cluster->run_ok('ip', '-n', $leader, qw(address del), "$vip/32", qw(dev eth0));
+is_served('the network service removes the address', $leader);
+
 for my $fault (qw(kill_postmaster power_off))
 {
 	$cluster->$fault($leader);
