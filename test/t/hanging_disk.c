@@ -4,7 +4,8 @@
  * HANGING_DISK names a file of one byte. 'f': no flush returns; 'w': no write to a place in a file returns either. 'n':
  * such a write finds no room; 'e': it ends with an error of the disk; 'r': the file system is read-only. Anything else:
  * the disk works. Who hangs goes on as soon as the byte says so. 'x': WAL can't be read from the byte HANGING_FROM of a
- * segment on. 'l': what is written to the first page of a segment does not reach the disk.
+ * segment on. 'l': what is written to the first page of a segment does not reach the disk. 'd': a write to a table's
+ * file hangs in the kernel, while WAL is written as usual.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -12,11 +13,14 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
+#include <sched.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/uio.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define LOOK_MS 10
@@ -71,7 +75,7 @@ fdatasync(int fd)
 }
 
 static int
-is_wal(int fd)
+path_contains(int fd, const char *part)
 {
 	char link[64];
 	char path[PATH_MAX];
@@ -80,7 +84,33 @@ is_wal(int fd)
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
 	length = readlink(link, path, sizeof(path) - 1);
 	path[length > 0 ? length : 0] = '\0';
-	return strstr(path, "/pg_wal/0") != NULL;
+	return strstr(path, part) != NULL;
+}
+
+static int
+is_wal(int fd)
+{
+	return path_contains(fd, "/pg_wal/0");
+}
+
+static int
+outwait_mode(void *unused)
+{
+	(void) unused;
+	while (*mode == 'd')
+		poll(NULL, 0, LOOK_MS);
+	return 0;
+}
+
+/* With CLONE_VFORK the caller sleeps uninterruptibly until the child ends, as it would for a disk. */
+static void
+wait_in_kernel(void)
+{
+	static char stack[65536] __attribute__((aligned(16)));
+	pid_t child = clone(outwait_mode, stack + sizeof(stack), CLONE_VFORK | SIGCHLD, NULL);
+
+	if (child > 0)
+		waitpid(child, NULL, 0);
 }
 
 ssize_t
@@ -90,6 +120,8 @@ pwrite(int fd, const void *bytes, size_t count, off_t offset)
 		(ssize_t (*) (int, const void *, size_t, off_t)) dlsym(RTLD_NEXT, "pwrite");
 
 	wait_for_write();
+	if (*mode == 'd' && path_contains(fd, "/base/"))
+		wait_in_kernel();
 	errno = *mode == 'n' ? ENOSPC : *mode == 'e' ? EIO : *mode == 'r' ? EROFS : 0;
 	if (errno != 0)
 		return -1;

@@ -11,6 +11,8 @@
 #include "fence/server/gate.h"
 #include "runtime/server/shmem.h"
 #include "cluster/server/watchdog.h"
+#include "storage/proc.h"
+#include "utils/wait_event.h"
 
 #define LOOK_US (200 * HA_US_PER_MS)
 #define STANDBY_LOG_US (2000 * HA_US_PER_MS)
@@ -58,6 +60,68 @@ wal_stands_still(void)
 
 	last = flushed;
 	return still;
+}
+
+/* Synchronizing a file is left out: it takes as long as the file has dirty pages. */
+static bool
+waits_for_data_file(const PGPROC *proc)
+{
+	uint32 event = proc->wait_event_info;
+
+	return proc->pid != 0 &&
+		(event == WAIT_EVENT_DATA_FILE_READ || event == WAIT_EVENT_DATA_FILE_WRITE ||
+		 event == WAIT_EVENT_DATA_FILE_EXTEND);
+}
+
+/* How often a process has gone to sleep, which stays the same while one system call hangs; 0 = not known. */
+static uint64
+sleep_count(pid_t pid)
+{
+	static const char key[] = "\nvoluntary_ctxt_switches:";
+	char path[32];
+	char text[8192];
+	const char *found;
+	ssize_t length;
+	int fd;
+
+	snprintf(path, sizeof(path), "/proc/%d/status", (int) pid);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return 0;
+	length = read(fd, text, sizeof(text) - 1);
+	close(fd);
+	text[Max(length, 0)] = '\0';
+	found = strstr(text, key);
+	return found != NULL ? strtoull(found + strlen(key), NULL, 10) : 0;
+}
+
+/*
+ * Has the process that waited for a data file at the last look not woken since? With pg_wal on a disk of its own, that
+ * is the only sign of a volume that hangs. One process is watched at a time, and the next one as soon as it moves.
+ */
+static bool
+data_file_stands_still(void)
+{
+	static uint32 watched = 0;
+	static pid_t pid = 0;
+	static uint64 sleeps = 0;
+	const PGPROC *procs = ProcGlobal->allProcs;
+
+	if (sleeps != 0 && procs[watched].pid == pid && waits_for_data_file(&procs[watched]) &&
+		sleep_count(pid) == sleeps && state_of(pid) == 'D')
+		return true;
+	sleeps = 0;
+	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
+	{
+		watched = (watched + 1) % ProcGlobal->allProcCount;
+		if (waits_for_data_file(&procs[watched]))
+		{
+			pid = procs[watched].pid;
+			sleeps = sleep_count(pid);
+			break;
+		}
+	}
+	return false;
 }
 
 /* How much waits in the pipe or socket to which standard error leads. */
@@ -115,6 +179,7 @@ ha_watchdog_trouble(HaUs now_us, uint32_t limit_ms)
 {
 	static HaUs looked_us = 0;
 	static HaUs wal_since_us = 0;
+	static HaUs data_since_us = 0;
 	static HaUs stopped_since_us = 0;
 	static HaUs log_since_us = 0;
 	static HaStall trouble = HA_STALL_NONE;
@@ -125,9 +190,11 @@ ha_watchdog_trouble(HaUs now_us, uint32_t limit_ms)
 	if (now_us - looked_us < LOOK_US)
 		return trouble;
 	if (now_us - looked_us > PAUSE_US)
-		wal_since_us = stopped_since_us = log_since_us = 0;
+		wal_since_us = data_since_us = stopped_since_us = log_since_us = 0;
 	looked_us = now_us;
 	trouble = HA_STALL_NONE;
+	if (lasts(data_file_stands_still(), &data_since_us, now_us, HA_WATCHDOG_DATA_FACTOR * limit_us))
+		trouble = HA_STALL_DATA;
 	if (lasts(wal_stands_still(), &wal_since_us, now_us, limit_us))
 		trouble = HA_STALL_WAL;
 	if (lasts(postmaster_stopped(), &stopped_since_us, now_us, limit_us))

@@ -326,10 +326,11 @@ static void
 check_watchdog(HaEngine *engine)
 {
 	static HaUs seen_us = 0;
+	static uint32_t seen_limit_ms = 0;
 	HaRole role = ha_engine_node(engine)->role;
 	uint32_t limit_ms = pg_atomic_read_u32(&ha_cluster_shmem->stall_limit_ms);
 	HaUs now_us = ha_clock_now().boot_us;
-	HaUs same_us = (limit_ms + 4 * ha_engine_node(engine)->times.election_timeout_ms) * HA_US_PER_MS;
+	HaUs same_us = (seen_limit_ms + 4 * ha_engine_node(engine)->times.election_timeout_ms) * HA_US_PER_MS;
 	HaStall trouble;
 	bool again;
 
@@ -346,6 +347,7 @@ check_watchdog(HaEngine *engine)
 	if (trouble == HA_STALL_NONE)
 		return;
 	seen_us = now_us;
+	seen_limit_ms = trouble == HA_STALL_DATA ? HA_WATCHDOG_DATA_FACTOR * limit_ms : limit_ms;
 	if (again && !replaceable(engine))
 		return;
 	ha_engine_say(engine, HA_EVENT_WITH(trouble, HA_EV_STUCK));

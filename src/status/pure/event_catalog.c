@@ -35,9 +35,10 @@ stall_text(uint32_t detail, HaLanguage language)
 		{"the write-ahead log can't be written", "无法写入 WAL"},
 		{"the postmaster is stopped", "postmaster 进程被挂起"},
 		{"the log can't be written", "无法写入日志"},
+		{"a volume with data files does not answer", "数据文件所在的卷无响应"},
 	};
 
-	return detail >= HA_STALL_WAL && detail <= HA_STALL_LOG ? text[detail - HA_STALL_WAL][language] :
+	return detail >= HA_STALL_WAL && detail <= HA_STALL_DATA ? text[detail - HA_STALL_WAL][language] :
 															  ha_block_text(detail, language);
 }
 

@@ -26,7 +26,8 @@ typedef enum HaStall
 	HA_STALL_NONE,
 	HA_STALL_WAL = 32,
 	HA_STALL_POSTMASTER,
-	HA_STALL_LOG
+	HA_STALL_LOG,
+	HA_STALL_DATA
 } HaStall;
 
 /* The detail of HA_EV_DISCARDED; argument 6 says where. */
