@@ -28,6 +28,7 @@
 #include "replication/server/archive_progress.h"
 #include "replication/server/prefetch.h"
 #include "fence/server/catalog_locks.h"
+#include "settings/server/addresses.h"
 #include "settings/server/configuration.h"
 #include "replication/server/consumers.h"
 #include "replication/server/demands.h"
@@ -340,6 +341,7 @@ static const struct
 	{.run = ha_promotion_keep_standby_signal},
 	{.run = ha_demands_outlast},
 	{.run = ha_ledger_repeat},
+	{.run = ha_addresses_record},
 	{.run = look_at_pause},
 	{.run = ha_promotion_look},
 	{.run = ha_prefetch_look},

@@ -17,7 +17,9 @@
 #include "libpq/auth.h"
 #include "pgtools/pure/ledger.h"
 #include "runtime/server/guc.h"
+#include "settings/server/addresses.h"
 #include "settings/server/shown.h"
+#include "storage/fd.h"
 #include "utils/guc.h"
 
 #define ALTERED_BYTES_MAX (4 << 20)
@@ -48,6 +50,35 @@ drop_empty_state(void)
 	free(label);
 }
 
+/* A backup may also have caught the temporary file from which that one is renamed. */
+static bool
+holds_only_addresses(void)
+{
+	DIR *folder = AllocateDir(HA_LOCAL_FOLDER);
+	const struct dirent *entry;
+	bool only = true;
+
+	while ((entry = ReadDir(folder, HA_LOCAL_FOLDER)) != NULL)
+		only = only &&
+			(strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
+			 strncmp(entry->d_name, HA_ADDRESSES_FILE, strlen(HA_ADDRESSES_FILE)) == 0);
+	FreeDir(folder);
+	return only;
+}
+
+/* Recovery then never ends by itself, not even at a recovery target or after a restart. */
+static void
+keep_read_only(void)
+{
+	HaFault fault;
+
+	if (!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, "recovery_target_action = 'pause'", &fault))
+		ereport(FATAL, (errmsg("pg_haops: %s", fault.text)));
+	SetConfigOption("recovery_target_action", "pause", PGC_POSTMASTER, PGC_S_OVERRIDE);
+	if (!ha_files_write(STANDBY_SIGNAL_FILE, "", 0, 0600))
+		ereport(FATAL, (errcode_for_file_access(), errmsg("pg_haops: could not change \"%s\": %m", DataDir)));
+}
+
 /* With a primary or an archive to follow it may be meant as a standby, and stays one. */
 static void
 release(void)
@@ -57,9 +88,10 @@ release(void)
 		(archived && ha_files_exists(STANDBY_SIGNAL_FILE) && !ha_files_exists(RECOVERY_SIGNAL_FILE));
 	char directory[MAXPGPATH];
 	HaFault fault;
+	bool held;
 
 	if (!ha_local_is_of_member(DataDir, ConfigFileName) || !ha_files_exists(BACKUP_LABEL_FILE) ||
-		!lacks_state(directory) || !ha_files_is_empty(HA_LOCAL_FOLDER))
+		!lacks_state(directory) || !holds_only_addresses())
 		return;
 	if (ha_shown_member_file() != NULL)
 		ereport(FATAL,
@@ -73,9 +105,21 @@ release(void)
 			ereport(FATAL, (errmsg("pg_haops: %s", fault.text)));
 		SetConfigOption(silence[i][1], silence[i][2], PGC_POSTMASTER, PGC_S_FILE);
 	}
-	if ((!standby && !ha_files_remove(DataDir, STANDBY_SIGNAL_FILE)) || rmdir(HA_LOCAL_FOLDER) != 0 ||
-		!ha_files_sync_directory(DataDir))
+	held = !standby && ha_addresses_include_this_server();
+	if (held)
+		keep_read_only();
+	if ((!standby && !held && !ha_files_remove(DataDir, STANDBY_SIGNAL_FILE)) ||
+		!ha_files_remove_tree(HA_LOCAL_FOLDER) || !ha_files_sync_directory(DataDir))
 		ereport(FATAL, (errcode_for_file_access(), errmsg("pg_haops: could not change \"%s\": %m", DataDir)));
+	if (held)
+	{
+		ereport(WARNING,
+				(errmsg("pg_haops: this base backup was restored at the address of a member, so it stays read-only"),
+				 errdetail("Another member may be the leader, and clients could write to both."),
+				 errhint("To make it a member again, remove the old one with \"pg_haops leave --member\" and run "
+						 "\"pg_haops join --replace\". If the whole cluster is lost, run \"pg_ctl promote\".")));
+		return;
+	}
 	ereport(WARNING,
 			(errmsg("pg_haops: this is a base backup of a member: it starts as a %s",
 					standby ? "plain standby" : "server of its own, which takes writes"),
