@@ -71,7 +71,7 @@ sub settle_conf
 sub begin_start
 {
 	my ($self, $name) = @_;
-	local $ENV{LD_PRELOAD} = $disk;
+	local $ENV{LD_PRELOAD} = HaOps::preload($disk);
 	local $ENV{HANGING_DISK} = "$self->{dir}/$name.disk";
 	return $self->SUPER::begin_start($name);
 }

@@ -35,7 +35,7 @@ sub start
 {
 	my ($self, $name) = @_;
 
-	local $ENV{LD_PRELOAD} = "$self->{dir}/hanging_disk.so";
+	local $ENV{LD_PRELOAD} = HaOps::preload("$self->{dir}/hanging_disk.so");
 	local $ENV{HANGING_DISK} = "$self->{dir}/$name.disk";
 	$self->{cluster}->start($name);
 	return;

@@ -71,6 +71,9 @@ my @CACHED = $ENV{HAOPS_BIN} ? ('--programs', "$ENV{HAOPS_BIN}-setup") : ();    
 # For the servers that start from now on: NAME => milliseconds, of src/runtime/server/intervals.h.
 sub shorten { my (%ms) = @_; $ENV{"PG_HAOPS_TEST_${_}_MS"} = $ms{$_} for keys %ms; return }
 
+# A value for LD_PRELOAD that keeps nss_wrapper, which names the user of the tests (test/lib.sh).
+sub preload { my ($library) = @_; return join ':', $library, $ENV{LD_PRELOAD} || () }
+
 # How much of something: a little in `make test`, all in `make test-long`, which runs the stories that ask for it again.
 sub amount { my ($short, $long) = @_; return $ENV{PG_HAOPS_LONG} ? $long : $short }
 

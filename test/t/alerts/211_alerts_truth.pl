@@ -236,7 +236,7 @@ $cluster->run_ok($ENV{CC} // 'cc', qw(-shared -fPIC -O2 -o), "$dir/wall_clock.so
 HaBackup::write_file("$dir/clock", pack('q', -365 * 86400));
 $lone->cluster->stop('n1');
 {
-	local @ENV{qw(LD_PRELOAD WALL_CLOCK)} = ("$dir/wall_clock.so", "$dir/clock");
+	local @ENV{qw(LD_PRELOAD WALL_CLOCK)} = (HaOps::preload("$dir/wall_clock.so"), "$dir/clock");
 	$lone->cluster->start('n1');
 }
 $lone->rule('boot');

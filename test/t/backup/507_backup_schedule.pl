@@ -48,7 +48,7 @@ $cluster->run_ok($ENV{CC} // 'cc', '-shared', '-fPIC', '-o', "$dir/wall_clock.so
 HaBackup::write_file("$dir/clock", pack('q', 366 * 86400));
 my @before = map { $_->{backup} } $backup->good;
 {
-	local @ENV{qw(LD_PRELOAD WALL_CLOCK)} = ("$dir/wall_clock.so", "$dir/clock");
+	local @ENV{qw(LD_PRELOAD WALL_CLOCK)} = (HaOps::preload("$dir/wall_clock.so"), "$dir/clock");
 	$backup->start('--drill-every', 'never');
 }
 $backup->until_good(@before + 1);

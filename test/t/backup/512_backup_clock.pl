@@ -19,7 +19,7 @@ $cluster->run_ok($ENV{CC} // 'cc', qw(-shared -fPIC -O2 -o), "$dir/wall_clock.so
 set_clock(0);
 $cluster->stop('n1');
 {
-	local @ENV{qw(LD_PRELOAD WALL_CLOCK)} = ("$dir/wall_clock.so", "$dir/clock");
+	local @ENV{qw(LD_PRELOAD WALL_CLOCK)} = (HaOps::preload("$dir/wall_clock.so"), "$dir/clock");
 	$cluster->start('n1');
 }
 $cluster->until_writable;

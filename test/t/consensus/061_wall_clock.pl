@@ -32,7 +32,7 @@ sub restart_with_clock
 	my ($name) = @_;
 
 	set_clock($name, 0) unless -e "$dir/$name.clock";
-	local $ENV{LD_PRELOAD} = "$dir/wall_clock.so";
+	local $ENV{LD_PRELOAD} = HaOps::preload("$dir/wall_clock.so");
 	local $ENV{WALL_CLOCK} = "$dir/$name.clock";
 	$cluster->stop($name) if $cluster->postmaster($name);
 	$cluster->start($name);

@@ -24,7 +24,7 @@ set_clock(0);
 $cluster->run_ok(qw(cc -shared -fPIC -o), "$dir/clock.so", File::Basename::dirname(__FILE__) . '/../wall_clock.c');
 for my $name (qw(n2 n1))
 {
-	local @ENV{qw(LD_PRELOAD WALL_CLOCK)} = ("$dir/clock.so", "$dir/clock");
+	local @ENV{qw(LD_PRELOAD WALL_CLOCK)} = (HaOps::preload("$dir/clock.so"), "$dir/clock");
 	$cluster->stop($name);
 	$cluster->start($name);
 	$cluster->until_ready($cluster->until_writable);
