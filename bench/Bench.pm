@@ -212,7 +212,7 @@ sub build
 	my @plain = $self->{plain} ? ('--set', 'pg_haops.replication_options=sslmode=disable channel_binding=disable') : ();
 
 	$self->make_namespaces if $self->{namespaces};
-	$self->program($first, 'create', '--cluster', $self->{cluster} // 'bench', '--initdb', @sync, @plain,
+	$self->program($first, 'create', '--cluster', 'bench', '--initdb', @sync, @plain,
 		$self->{etcd} ? ('--etcd', $self->start_etcd) : (), $self->place_of($first), '--start');
 	$self->let_clients_in($first);
 	for my $member (@others)
