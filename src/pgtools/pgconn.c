@@ -527,15 +527,18 @@ bool
 ha_pgconn_add(char *conninfo, size_t size, const char *name, const char *value)
 {
 	size_t used = strlen(conninfo);
-	HaText text = ha_text(conninfo + used, size - used);
 
 	if (value == NULL || value[0] == '\0')
 		return true;
-	ha_text_format(&text, " %s='", name);
-	for (; *value != '\0'; value++)
-		ha_text_format(&text, *value == '\'' || *value == '\\' ? "\\%c" : "%c", *value);
-	ha_text_add(&text, "'");
-	return !text.cut;
+
+	/* The value is copied as bytes, because the name of a database or directory can be in any encoding. */
+	used += (size_t) snprintf(conninfo + used, size - used, " %s='", name);
+	for (; *value != '\0' && used < size; value++)
+		used += (size_t) snprintf(conninfo + used, size - used, *value == '\'' || *value == '\\' ? "\\%c" : "%c",
+								  *value);
+	if (used < size)
+		used += (size_t) snprintf(conninfo + used, size - used, "'");
+	return used < size;
 }
 
 bool

@@ -12,12 +12,12 @@ my $version = "SELECT extversion FROM pg_extension WHERE extname = 'pg_haops'";
 
 sub versions
 {
-	return join ' ', map { $servers->session('n1', dbname => $_)->do($version) || '-' } qw(postgres shop plain);
+	return join ' ', map { $servers->session('n1', dbname => $_)->do($version) || '-' } 'postgres', '商店', 'plain';
 }
 
-$servers->sql('n1', $_) for 'CREATE DATABASE shop', 'CREATE DATABASE plain', 'CREATE ROLE app LOGIN',
+$servers->sql('n1', $_) for 'CREATE DATABASE "商店"', 'CREATE DATABASE plain', 'CREATE ROLE app LOGIN',
   'CREATE DATABASE closed ALLOW_CONNECTIONS false', 'CREATE EXTENSION pg_haops';
-$servers->session('n1', dbname => 'shop')->do('CREATE EXTENSION pg_haops');
+$servers->session('n1', dbname => '商店')->do('CREATE EXTENSION pg_haops');
 $servers->plain_standby('n2', 'n1');
 
 like($servers->command('n1', 'upgrade'), qr/^1 .*this program is pg_haops $new, but the server has $old installed/s,
@@ -26,7 +26,7 @@ $servers->install(qw(n1 n2));
 my $postmaster = $servers->postmaster('n1');
 like($servers->command('n1', 'upgrade'), qr/^1 .*still runs pg_haops $old.*restart the server/s,
 	'a server with the old library must be restarted');
-like($servers->command('n1', qw(upgrade --dry-run)), qr/^0 .*restart it first.*shop: the extension would be updated/s,
+like($servers->command('n1', qw(upgrade --dry-run)), qr/^0 .*restart it first.*商店: the extension would be updated/s,
 	'a dry run shows both steps');
 is(versions() . ' ' . $servers->postmaster('n1'), "$old $old - $postmaster", 'and nothing has changed');
 
@@ -40,9 +40,9 @@ $servers->start('n1');
 	local $ENV{PGUSER} = 'app';
 	like($servers->command('n1', 'upgrade'), qr/^1 .*only a superuser/s, 'an ordinary role is refused');
 }
-my $shop = $servers->session('n1', dbname => 'shop');
+my $shop = $servers->session('n1', dbname => '商店');
 $shop->do('CREATE SCHEMA haops_update');    # The update needs this name for itself.
-like($servers->command('n1', 'upgrade'), qr/^1 .*postgres: the extension was updated.*database shop: .*not updated: 1/s,
+like($servers->command('n1', 'upgrade'), qr/^1 .*postgres: the extension was updated.*database 商店: .*not updated: 1/s,
 	'a database that fails does not stop the others');
 is(versions(), "$new $old -", 'and keeps its version');
 $shop->do('DROP SCHEMA haops_update');
@@ -50,7 +50,7 @@ $shop->do('DROP SCHEMA haops_update');
 $servers->sql('n1', 'ALTER SYSTEM SET shared_preload_libraries = pg_stat_statements');
 $servers->stop('n1');
 $servers->start('n1');
-like($servers->command('n1', 'upgrade'), qr/^0 database shop: the extension was updated from $old.*closed: skipped/s,
+like($servers->command('n1', 'upgrade'), qr/^0 database 商店: the extension was updated from $old.*closed: skipped/s,
 	'a second run does the rest, also without the preloaded library');
 is(versions(), "$new $new -", 'a database without the extension does not get it');
 done_testing();
