@@ -87,6 +87,13 @@ place_make()
 	chmod 755 "$place"
 }
 
+# If place_mark is set, a process belongs to the place only if it has that line in its environment or runs a
+# program of the place.
+place_owns()
+{
+	[ -z "${place_mark:-}" ] || [[ $(readlink "$1/exe") == "$place"/* ]] || grep -qszxF "$place_mark" "$1/environ"
+}
+
 # Servers and clients of a broken test are known by their working directory, which lies in the place.
 #
 # Again until none is left: one may have made another while the others were looked at.
@@ -98,6 +105,7 @@ place_end_processes()
 		found=
 		while read -r process cwd; do
 			[[ $cwd == "$place"/* ]] || continue
+			place_owns "$process" || continue
 
 			# A killed server does not free its shared memory.
 			memory=$(grep -sE ' (/SYSV|/dev/shm/PostgreSQL[.])' "$process/maps") || true
