@@ -91,6 +91,19 @@ find_fallback(const HaLocal *local)
 	return is_writable(local, "/tmp") ? "/tmp" : NULL;
 }
 
+/* A copy gets its origin's setting, which ALTER SYSTEM stores with quotes. */
+static bool
+is_inherited_fallback(const char *list)
+{
+	return (strcmp(list, "/tmp") == 0 || strcmp(list, "\"/tmp\"") == 0) && strcmp(DEFAULT_PGSOCKET_DIR, "/tmp") != 0;
+}
+
+static void
+tell_how_to_connect(HaTeller teller, const char *directory, const HaSettingsWishes *wishes)
+{
+	teller.tell(teller.self, ha_path("connect with: psql -h %s -p %u postgres", directory, wishes->sql_port).text);
+}
+
 bool
 ha_sockets_choose(const HaLocal *local, HaSocketsOrigin origin, HaSettingsWishes *wishes, HaTeller teller,
 				  HaFault *fault)
@@ -110,6 +123,8 @@ ha_sockets_choose(const HaLocal *local, HaSocketsOrigin origin, HaSettingsWishes
 		return false;
 	unwritable = keep_writable(local, configured, kept);
 	chosen = kept[0] != '\0' ? kept : find_fallback(local);
+	if (unwritable.text[0] == '\0' && is_inherited_fallback(kept))
+		tell_how_to_connect(teller, "/tmp", wishes);
 	if (unwritable.text[0] == '\0' || chosen == NULL)
 		return true;
 
@@ -124,7 +139,7 @@ ha_sockets_choose(const HaLocal *local, HaSocketsOrigin origin, HaSettingsWishes
 					.text);
 	if (chosen == kept)
 		return true;
-	teller.tell(teller.self, ha_path("connect with: psql -h %s -p %u postgres", chosen, wishes->sql_port).text);
+	tell_how_to_connect(teller, chosen, wishes);
 
 	/* The replaced directory may have been all that kept other accounts from a line with trust. */
 	if (is_explicit && trusts_local_users(local) && !ha_settings_is_wished(wishes, PERMISSIONS))

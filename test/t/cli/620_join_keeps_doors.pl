@@ -88,6 +88,10 @@ subtest 'join replaces a copied socket directory that it cannot write' => sub {
 	$cluster->run_ok(@join, place_of('n3'));
 	is(setting('n3', 'unix_socket_directories') =~ tr/"//dr, $closed, 'a writable directory of the list stays');
 
+	$cluster->sql('n1', "ALTER SYSTEM SET unix_socket_directories = '/tmp'");
+	like(join(' ', $cluster->run(@join, place_of('n5'))), qr{connect with: psql -h /tmp}, 'an inherited choice is told')
+		if $cluster->sql('n1', "SELECT boot_val FROM pg_settings WHERE name = 'unix_socket_directories'") ne '/tmp';
+
 	$cluster->sql('n1', "ALTER SYSTEM SET unix_socket_directories = '$locked'");
 	answers_on_chosen_socket('n4', join ' ', $cluster->run(@join, '--start', place_of('n4')));
 	is(setting('n4', 'unix_socket_permissions'), oct 700, 'the socket admits no other account to the line with trust');
