@@ -56,7 +56,6 @@ static bool
 is_known_type(const char *record)
 {
 	static const char known[] =
-		" CHECKPOINT_SHUTDOWN CHECKPOINT_ONLINE"
 		" COMMIT PREPARE ABORT COMMIT_PREPARED ABORT_PREPARED ASSIGNMENT INVALIDATION"
 		" INSERT DELETE UPDATE HOT_UPDATE TRUNCATE HEAP_CONFIRM LOCK INPLACE"
 		" PRUNE PRUNE_ON_ACCESS PRUNE_VACUUM_SCAN PRUNE_VACUUM_CLEANUP VACUUM FREEZE_PAGE VISIBLE MULTI_INSERT"
@@ -174,6 +173,9 @@ ha_hints_check(const HaHints *hints, const HaDivergence *divergence, HaFault *fa
 		return false;
 	if (search.redo == 0)
 		return ha_fault_lasting(fault, NULL, "could not read the last common checkpoint in the output of pg_waldump");
+
+	/* That reading also shows the first record of each later timeline, whose type does not matter. */
+	search.unknown[0] = '\0';
 	if (!read_wal(&search, search.fork, "--rmgr=Transaction", hear_end, fault) ||
 		(search.committed && !read_wal(&search, search.redo, "--rmgr=Heap", hear_delete, fault)) ||
 		(goes_on && !read_wal(&search, search.redo, "--rmgr=Standby", hear_running, fault)) ||

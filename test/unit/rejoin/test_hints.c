@@ -17,6 +17,7 @@
 #define HEAD "len (rec/tot): 34/34, tx: 900, lsn: 0/01000200, prev 0/01000100, desc: "
 #define CHECKPOINT \
 	"rmgr: XLOG " HEAD "CHECKPOINT_ONLINE redo 0/1000028; tli 1; xid 0:800; oid 1; oldest running xid 800; online"
+#define PROMOTION "rmgr: XLOG " HEAD "END_OF_RECOVERY tli 2; prev tli 1"
 #define COMMIT "rmgr: Transaction " HEAD "COMMIT 2027-01-01 00:00:00.000000 UTC"
 #define INSERT "rmgr: Heap " HEAD "INSERT+INIT off 1 flags 0x00, blkref #0: rel 1663/5/16384 blk 0"
 #define RUNNING "rmgr: Standby " HEAD "RUNNING_XACTS nextXid 901 latestCompletedXid 899 oldestRunningXid 900"
@@ -63,6 +64,7 @@ test_harmless_records_pass(void **state)
 {
 	(void) state;
 	assert_true(allows_rewind((Dump){CHECKPOINT, COMMIT, INSERT, RUNNING, VISIBLE}));
+	assert_true(allows_rewind((Dump){CHECKPOINT "\n" PROMOTION, COMMIT, INSERT, RUNNING, VISIBLE}));
 }
 
 static void
