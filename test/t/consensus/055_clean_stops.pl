@@ -22,7 +22,7 @@ $cluster->until_streaming($_, 'n1') for 'n2', 'n3';
 $cluster->stop($_) for 'n3', 'n1';
 $cluster->until_writable(30, 'n2');
 my $unseen = timeline('n2');
-$cluster->stop('n2');
+$cluster->power_off('n2');    # After a clean stop the others would wait for it (R55).
 
 $cluster->start('n1');
 $cluster->until_writable(40, 'n1');

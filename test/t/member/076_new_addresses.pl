@@ -93,7 +93,7 @@ my ($first, $last) = ($standby, $leader);
 $cluster->until_streaming($last, $first);
 $cluster->stop($first);
 $cluster->until_writable(undef, $last);
-$cluster->stop($last);
+$cluster->power_off($last);    # After a clean stop the others would wait for it.
 move($_, '10.9.3.') for 'n1', 'n2';
 correct($_) for 'n1', 'n2';
 address($_, 'n1', 'n2') for 'n1', 'n2';

@@ -13,7 +13,8 @@ $story->sql($_) for 'ALTER SYSTEM SET wal_keep_size = 0', 'SELECT pg_reload_conf
 $story->sql("CREATE TABLE t$_ (); SELECT pg_switch_wal()") for 1, 2;
 $story->sql('CREATE TABLE last ()');
 $cluster->until_true(sub { $cluster->sql($_, "SELECT to_regclass('last')") }, 'all have it') for qw(n2 n3);
-$cluster->stop($_) for qw(n2 n3 n1);
+$cluster->power_off($_) for qw(n2 n3);    # After a clean stop they would wait for the leader.
+$cluster->stop('n1');
 $cluster->start($_) for qw(n2 n3);
 $cluster->until_writable(undef, qw(n2 n3));
 $cluster->begin_start('n1');

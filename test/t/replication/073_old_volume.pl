@@ -166,7 +166,7 @@ is_whole($last, 'the way out is a clone');
 my $lost = $leader;
 snapshot($lost, 'led');
 $cluster->sql($lost, 'CHECKPOINT');
-$cluster->stop($_) for $first, $last;
+crash($_) for $first, $last;    # After a clean stop they would wait for the leader.
 $cluster->sql($lost, 'SELECT pg_switch_wal()');
 crash($lost);
 $cluster->start($_) for $first, $last;
