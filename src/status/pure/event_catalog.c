@@ -39,7 +39,7 @@ stall_text(uint32_t detail, HaLanguage language)
 	};
 
 	return detail >= HA_STALL_WAL && detail <= HA_STALL_DATA ? text[detail - HA_STALL_WAL][language] :
-															  ha_block_text(detail, language);
+															   ha_block_text(detail, language);
 }
 
 static const char *

@@ -185,8 +185,8 @@ what_it_is(const HaSnapshot *snapshot, const HaHealthQuery *query, int64_t limit
 
 	/* One that must be rewound shows rows that are lost, and one that needs a clone will never show a new row. */
 	if (status->pg.state != HA_PG_STANDBY || status->role == HA_ROLE_REJOINING || status->role == HA_ROLE_HELD ||
-		(status->pg.told_blocks & HA_BLOCKS_CLONE) != 0 ||
-		snapshot->no_readers || (limit_bytes >= 0 && !is_within(snapshot, query->received, limit_bytes)))
+		(status->pg.told_blocks & HA_BLOCKS_CLONE) != 0 || snapshot->no_readers ||
+		(limit_bytes >= 0 && !is_within(snapshot, query->received, limit_bytes)))
 		return is;
 	if (query->replication_state != NULL && !(streams && strcmp(query->replication_state, "streaming") == 0))
 		return is;
