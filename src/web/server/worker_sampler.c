@@ -44,6 +44,7 @@ int (*ha_sampler_history_callback)(void);
 
 static Sample samples[HA_SAMPLE_COUNT];
 static HaSampleId running = HA_SAMPLE_COUNT;
+static bool history_fails = false; /* its last recording has ended with an error */
 
 /* Reading sets hint bits. A primary that hands over, or no longer leads, would need a rewind for their WAL. */
 static bool
@@ -111,7 +112,12 @@ is_wanted(void)
 static int
 record_history(void)
 {
-	return may_read() ? ha_sampler_history_callback() : TURN_MS;
+	int wait_ms;
+
+	history_fails = true;
+	wait_ms = may_read() ? ha_sampler_history_callback() : TURN_MS;
+	history_fails = false;
+	return wait_ms;
 }
 
 /* While no client does anything, samples wait for every fifth second. */
@@ -167,7 +173,9 @@ turn(void)
 		CHECK_FOR_INTERRUPTS();
 		if (ha_clock_boot_us() + EARLY_US >= samples[id].due_us && (!rests || samples[id].due_us == 0) && may_read())
 		{
-			(void) record_history();
+			/* An error ends the turn, so a history that keeps failing would leave no sample its turn. */
+			if (!history_fails)
+				(void) record_history();
 			take(id);
 		}
 	}
