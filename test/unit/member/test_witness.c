@@ -8,6 +8,8 @@
 
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -66,20 +68,41 @@ log_nothing(HaSeverity severity, const char *text)
 	(void) text;
 }
 
-/* Joins and takes part in a process of its own. Exit code 0: told to end; 1: could not begin; 2: could not join. */
+/* The process of start_witness(). Exit code 0: told to end; 1: could not begin; 2: could not join. */
+static int
+run_witness(char **argv)
+{
+	HaUs limit_us = strtoull(argv[6], NULL, 10);
+	HaFault fault = {0};
+
+	plan =
+		(HaWitnessPlan){.state = argv[1], .key = argv[2], .peer_host = "127.0.0.1", .through = {.host = "127.0.0.1"}};
+	snprintf(plan.name, sizeof(plan.name), "%s", argv[3]);
+	plan.peer_port = (uint16_t) strtoul(argv[4], NULL, 10);
+	plan.through.port = (uint16_t) strtoul(argv[5], NULL, 10);
+	if (limit_us != 0 && !ha_witness_join(&plan, limit_us, &fault))
+		return 2;
+	return ha_witness_run(plan.state, "", 0, log_nothing, &fault) ? 0 : 1;
+}
+
+/* The child runs this program anew, because a fork would copy the lock of the crew's asynchronous I/O, held or not. */
 static pid_t
 start_witness(bool join)
 {
-	pid_t pid = fork();
-	HaFault fault = {0};
+	char numbers[3][24];
+	pid_t pid;
 
+	snprintf(numbers[0], sizeof(numbers[0]), "%u", plan.peer_port);
+	snprintf(numbers[1], sizeof(numbers[1]), "%u", plan.through.port);
+	snprintf(numbers[2], sizeof(numbers[2]), "%llu", join ? (unsigned long long) join_limit_us : 0);
+	pid = fork();
 	assert_true(pid >= 0);
 	if (pid != 0)
 		return pid;
 	crew_forget();
-	if (join && !ha_witness_join(&plan, join_limit_us, &fault))
-		_exit(2);
-	_exit(ha_witness_run(plan.state, "", 0, log_nothing, &fault) ? 0 : 1);
+	(void) prctl(PR_SET_PDEATHSIG, SIGKILL);
+	execl("/proc/self/exe", "test_witness", plan.state, plan.key, plan.name, numbers[0], numbers[1], numbers[2], NULL);
+	_exit(1);
 }
 
 /* Its exit code; the crew goes on meanwhile. */
@@ -253,7 +276,7 @@ test_a_copy_is_inert(void **state)
 }
 
 int
-main(void)
+main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_joins_votes_and_comes_back, setup, teardown),
@@ -263,5 +286,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_a_copy_is_inert, setup, teardown),
 	};
 
+	if (argc == 7)
+		_exit(run_witness(argv));
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
