@@ -3,6 +3,7 @@
  */
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,12 +13,13 @@
 #include "rejoin/lost.h"
 #include "pgtools/waldump.h"
 #include "common/files.h"
+#include "common/path.h"
 #include "pgtools/pure/wal_reader.h"
 
 #define FOLDER "lost"
-#define KEPT_MAX 2
-#define FOLDERS_MAX 64
-#define INTERNAL_XIDS_MAX 64 /* internal transactions that commit at the same time */
+#define WHOLE_MAX 2
+#define NO_COMMITS ".no_commits" /* marks a folder that nobody will miss */
+#define INTERNAL_XIDS_MAX 64	 /* internal transactions that commit at the same time */
 #define KEEP_BYTES_MAX ((uint64_t) 2 * 1024 * 1024 * 1024)
 #define SPARE_BYTES ((uint64_t) 256 * 1024 * 1024) /* that stay free on the disk */
 
@@ -108,10 +110,14 @@ ha_lost_keep(HaLost *lost, const char *data, HaFault *fault)
 		!ha_files_path(to, folder, name))
 		return ha_fault(fault, NULL, "the path of the state directory is too long");
 	for_each(lost, from, count_one, &copying);
-	if (copying.bytes > KEEP_BYTES_MAX || copying.bytes + SPARE_BYTES > ha_files_space(lost->state))
-		return true;
+	if ((copying.bytes > KEEP_BYTES_MAX && !lost->needed) || copying.bytes + SPARE_BYTES > ha_files_space(lost->state))
+		return !lost->needed ||
+			ha_fault(fault, "free some space; or stop the server and run pg_haops rejoin, which discards that WAL",
+					 "no room to keep the WAL with commits that would be discarded: %llu MB must be free",
+					 (unsigned long long) ((copying.bytes + SPARE_BYTES) >> 20));
 	if (!ha_files_remove_tree(to) || !ha_files_make_directory(to, 0700) || !for_each(lost, from, copy_one, &copying) ||
-		!ha_files_sync_directory(to) || !ha_files_sync_directory(folder))
+		(lost->commits == 0 && !ha_files_write_line(to, NO_COMMITS, "")) || !ha_files_sync_directory(to) ||
+		!ha_files_sync_directory(folder))
 		return ha_fault(fault, NULL, "the diverged WAL can't be kept in \"%s\": %s", to, strerror(errno));
 	memcpy(lost->name, name, sizeof(name));
 	return true;
@@ -256,54 +262,70 @@ ha_lost_count(HaLost *lost, const char *data)
 
 /* ---- Bounding ---- */
 
-typedef struct Folders
+typedef struct Pruning
 {
 	const char *folder;
 	const char *keep;
-	int count;
-	char name[FOLDERS_MAX][HA_LOST_NAME_SIZE];
-	time_t changed[FOLDERS_MAX];
-} Folders;
+	uint32_t segment_bytes;
+	time_t changed; /* of the folder that is looked at */
+	const char *name;
+	HaLsn fork;
+	int newer_count;
+} Pruning;
 
 static bool
-note_folder(void *self, const char *name)
+count_newer(void *self, const char *name)
 {
-	Folders *folders = self;
-	char path[PATH_MAX];
+	Pruning *pruning = self;
 	struct stat about;
 
-	if (folders->count == FOLDERS_MAX || strlen(name) >= HA_LOST_NAME_SIZE || strcmp(name, folders->keep) == 0 ||
-		!ha_files_path(path, folders->folder, name) || lstat(path, &about) != 0 || !S_ISDIR(about.st_mode))
+	if (strcmp(name, pruning->name) != 0 && lstat(ha_path("%s/%s", pruning->folder, name).text, &about) == 0 &&
+		(about.st_mtime > pruning->changed || strcmp(name, pruning->keep) == 0))
+		pruning->newer_count++;
+	return true;
+}
+
+static bool
+remove_common(void *self, const char *name)
+{
+	const Pruning *pruning = self;
+	HaTli tli;
+	HaLsn start;
+
+	if (ha_pgdata_segment(name, pruning->segment_bytes, &tli, &start) &&
+		start + pruning->segment_bytes <= pruning->fork)
+		unlink(ha_path("%s/%s/%s", pruning->folder, pruning->name, name).text);
+	return true;
+}
+
+static bool
+prune_folder(void *self, const char *name)
+{
+	Pruning pruning = *(Pruning *) self;
+	HaPath path = ha_path("%s/%s", pruning.folder, name);
+	const char *dash = strchr(name, '-');
+	struct stat about;
+
+	if (dash == NULL || strcmp(name, pruning.keep) == 0 || lstat(path.text, &about) != 0 || !S_ISDIR(about.st_mode))
 		return true;
-	snprintf(folders->name[folders->count], HA_LOST_NAME_SIZE, "%s", name);
-	folders->changed[folders->count++] = about.st_mtime;
+	pruning.name = name;
+	pruning.changed = about.st_mtime;
+	pruning.fork = strtoull(dash + 1, NULL, 16);
+	(void) for_each(NULL, pruning.folder, count_newer, &pruning);
+	if (pruning.newer_count < WHOLE_MAX)
+		return true;
+	if (ha_files_exists(ha_path("%s/" NO_COMMITS, path.text).text))
+		ha_files_remove_tree(path.text);
+	else if (pruning.segment_bytes != 0 && for_each(NULL, path.text, remove_common, &pruning))
+		(void) utimensat(AT_FDCWD, path.text, (struct timespec[]){about.st_atim, about.st_mtim}, 0); /* its age */
 	return true;
 }
 
 void
-ha_lost_prune(const char *state, const char *name)
+ha_lost_prune(const char *state, const char *name, uint32_t segment_bytes)
 {
-	char folder[PATH_MAX];
-	Folders folders = {.folder = folder, .keep = name};
-	int left;
+	HaPath folder = ha_path("%s/" FOLDER, state);
 
-	if (!ha_files_path(folder, state, FOLDER) || !for_each(NULL, folder, note_folder, &folders))
-		return;
-	left = folders.count + (name[0] != '\0' ? 1 : 0);
-	for (; left > KEPT_MAX; left--)
-	{
-		char path[PATH_MAX];
-		int oldest = -1;
-
-		for (int i = 0; i < folders.count; i++)
-		{
-			if (folders.name[i][0] != '\0' && (oldest < 0 || folders.changed[i] < folders.changed[oldest]))
-				oldest = i;
-		}
-		if (oldest < 0)
-			return;
-		if (ha_files_path(path, folder, folders.name[oldest]))
-			ha_files_remove_tree(path);
-		folders.name[oldest][0] = '\0';
-	}
+	(void) for_each(NULL, folder.text, prune_folder,
+					&(Pruning){.folder = folder.text, .keep = name, .segment_bytes = segment_bytes});
 }

@@ -3,7 +3,8 @@
  *
  * The segments from the last common checkpoint to the end, and the history files, go to lost/<timeline>-<lsn>/ in the
  * state directory. pg_waldump can read afterwards what was lost. An interrupted rewind also needs them to start again
- * (S43), because pg_rewind overwrites the WAL from which it knows what to copy. The two newest are kept.
+ * (S43), because pg_rewind overwrites the WAL from which it knows what to copy.
+ * Only a person removes WAL that holds discarded commits.
  */
 #ifndef HA_REJOIN_LOST_H
 #define HA_REJOIN_LOST_H
@@ -25,9 +26,10 @@ typedef struct HaLost
 	HaLsn end;					  /* and ends about here */
 	char name[HA_LOST_NAME_SIZE]; /* of the folder; empty: nothing could be kept */
 	long commits;				  /* that are lost; -1 = could not be counted */
+	bool needed;				  /* a copy that does not fit is a failure */
 } HaLost;
 
-/* Copies from the data directory's pg_wal, durable; sets name. Without room on the disk nothing is kept. */
+/* Copies from the data directory's pg_wal, durable; sets name. A copy that is not needed is made only up to 2 GB. */
 extern bool ha_lost_keep(HaLost *lost, const char *data, HaFault *fault);
 
 /* Puts the kept segments back into `directory`/pg_wal, over what is there. */
@@ -47,7 +49,8 @@ extern bool ha_lost_complete(const HaLost *lost, const char *directory, HaFault 
  */
 extern void ha_lost_count(HaLost *lost, const char *data);
 
-/* Removes all but the two newest and `name`. */
-extern void ha_lost_prune(const char *state, const char *name);
+/* The two newest folders, `name` first, stay whole. An older one keeps its WAL from the fork on, if that has commits.
+ */
+extern void ha_lost_prune(const char *state, const char *name, uint32_t segment_bytes);
 
 #endif

@@ -23,6 +23,7 @@ typedef struct HaRejoinOrder
 	bool anew;		   /* REWIND: only if the comparison with the present leader's history says so, too */
 	bool allow_clone;
 	bool auto_clone;  /* the same for a rewind that was begun, and can't be completed */
+	bool commanded;	  /* a person has asked for it, so WAL that can't be kept does not stop it */
 	bool stays;		  /* what was begun is tried again until it is done or interrupted */
 	HaUs patience_us; /* how long a leader is waited for */
 } HaRejoinOrder;
@@ -49,6 +50,12 @@ extern HaUs ha_rejoin_pause_us(unsigned failures);
  */
 #define HA_REJOIN_FAILURES_VARIABLE "PG_HAOPS_REJOIN_FAILURES"
 extern unsigned ha_rejoin_failures(const char *state);
+
+/*
+ * May pg_haops.auto_clone begin another clone? Not after five that failed, nor after one that was completed, until the
+ * member has caught up or a person has cloned it: see HA_LOCAL_AUTO_CLONES.
+ */
+extern bool ha_rejoin_has_auto_clones_left(const char *state);
 
 /* Tells what it does. Whatever the result, a fault says what did not go well, if anything. */
 extern HaRejoinResult ha_rejoin_run(const HaLocal *local, const HaRejoinOrder *order, HaTeller teller, HaFault *fault);

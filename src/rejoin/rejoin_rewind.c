@@ -410,6 +410,7 @@ keep_diverged(HaRejoin *r, const HaDivergence *d)
 	if (!ha_lost_keep(&lost, r->local->data, r->fault))
 		return false;
 	lost.checkpoint = d->checkpoint; /* less, when there is no room for all */
+	lost.needed = lost.commits != 0 && !r->order->commanded;
 	if (lost.name[0] == '\0' && !ha_lost_keep(&lost, r->local->data, r->fault))
 		return false;
 	ha_rejoin_report_lost(r, &lost);

@@ -21,6 +21,8 @@
 #include "common/path.h"
 #include "member/archived.h"
 
+#define AUTO_CLONES_MAX 5
+
 /* ---- State ---- */
 
 bool
@@ -119,7 +121,7 @@ ha_rejoin_report_lost(HaRejoin *r, const HaLost *lost)
 	memcpy(r->marker.lost, lost->name, sizeof(lost->name));
 }
 
-/* Where the first of the two histories leaves their last common timeline; UINT64_MAX = nowhere, or none is common. */
+/* Where the first of the two histories leaves their last common timeline; UINT64_MAX = nowhere, 0 = none is common. */
 static HaLsn
 find_fork(const HaHistory *own, const HaHistory *leader)
 {
@@ -135,31 +137,48 @@ find_fork(const HaHistory *own, const HaHistory *leader)
 				return own_end < leader_end ? own_end : leader_end;
 		}
 	}
-	return UINT64_MAX;
+	return 0;
 }
 
-/* A clone is the way out of any damage, so no failure here stops it. */
-static void
-keep_lost_before_clone(HaRejoin *r)
+/*
+ * Sets lost->commits to 0 when there is nothing to report. A person's clone is the way out of any damage, so nothing
+ * stops it. An automatic one stops if it may discard commits of which no copy is left.
+ */
+static bool
+keep_lost_before_clone(HaRejoin *r, HaLost *lost)
 {
 	const HaHistory *own = &r->store.hard.history;
 	HaLsn fork = find_fork(own, &r->leader.config.history);
 	HaFault fault;
-	HaLost lost;
 
+	*lost = (HaLost){.commits = 0};
 	if (r->marked && r->marker.phase != HA_MARKER_ALTERED)
-		return;											 /* the interrupted rewind or clone has done it */
-	ha_files_remove(r->local->state, HA_LOCAL_REJOINED); /* why it needed a clone is no news any more */
-	if (fork == UINT64_MAX || !ha_pgdata_control(r->local->programs, r->local->data, &r->control, &fault) ||
+		return true; /* the interrupted rewind or clone has done it */
+	if (fork == 0 || !ha_pgdata_control(r->local->programs, r->local->data, &r->control, &fault) ||
 		ha_pgdata_control_tli(&r->control) > ha_history_last(own)->tli) /* the history does not describe this data */
+		return r->order->commanded ||
+			ha_fault_lasting(r->fault, NULL, "its data may have commits that the leader lacks, and they can't be kept");
+	if (fork == UINT64_MAX)
+		return true;
+	*lost = ha_rejoin_count_lost(r, ha_history_last(own)->tli, fork);
+	lost->needed = true;
+	if (lost->commits == 0 || ha_lost_keep(lost, r->local->data, &fault))
+		return true;
+	ha_rejoin_tell(r, "%s", fault.text);
+	return r->order->commanded || ha_fault(r->fault, NULL, "%s", fault.text);
+}
+
+/* The copy is whole, so the old data is about to go. */
+static void
+give_up_old_wal(HaRejoin *r, const HaLost *lost)
+{
+	if (r->marked && r->marker.phase != HA_MARKER_ALTERED)
 		return;
-	ha_archived_keep_pending(r->local, fork, r->control.segment_bytes);
-	lost = ha_rejoin_count_lost(r, ha_history_last(own)->tli, fork);
-	if (lost.commits == 0)
-		return;
-	if (!ha_lost_keep(&lost, r->local->data, &fault))
-		ha_rejoin_tell(r, "%s", fault.text);
-	ha_rejoin_report_lost(r, &lost);
+	ha_files_remove(r->local->state, HA_LOCAL_REJOINED); /* why it needed a clone is no news any more */
+	if (lost->fork != 0)
+		ha_archived_keep_pending(r->local, lost->fork, lost->segment_bytes);
+	if (lost->commits != 0)
+		ha_rejoin_report_lost(r, lost);
 }
 
 /* ---- The end: what is new comes in ---- */
@@ -207,7 +226,7 @@ ha_rejoin_come_in(HaRejoin *r)
 	if (!ha_rejoin_mark(r, r->marker.method, HA_MARKER_DONE) || !ha_rejoin_clear(r))
 		return HA_REJOIN_FAILED;
 	ha_files_remove(r->local->state, HA_LENGTHS_FILE);
-	ha_lost_prune(r->local->state, r->marker.lost);
+	ha_lost_prune(r->local->state, r->marker.lost, r->control.segment_bytes);
 	ha_rejoin_tell(r, "the data directory is a standby's of member %u, term %llu", (unsigned) r->marker.leader,
 				   (unsigned long long) r->marker.term);
 	return HA_REJOIN_START;
@@ -263,47 +282,102 @@ clone_copy(HaRejoin *r)
 		ha_fault(r->fault, NULL, "what was copied is of another PostgreSQL system");
 }
 
+static unsigned
+count_auto_clones(const char *state)
+{
+	char *text = ha_files_read(ha_path("%s/" HA_LOCAL_AUTO_CLONES, state).text, BUFSIZ, NULL);
+	unsigned count = text != NULL ? (unsigned) strtoul(text, NULL, 10) : 0;
+
+	free(text);
+	return count;
+}
+
+bool
+ha_rejoin_has_auto_clones_left(const char *state)
+{
+	return count_auto_clones(state) < AUTO_CLONES_MAX;
+}
+
+static void
+use_up_auto_clones(const HaRejoin *r, unsigned count)
+{
+	if (r->order->commanded)
+		ha_files_remove(r->local->state, HA_LOCAL_AUTO_CLONES);
+	else
+		ha_files_write_line(r->local->state, HA_LOCAL_AUTO_CLONES,
+							HA_ARG_INT(count_auto_clones(r->local->state) + count));
+}
+
+/* The fault says why it waits for somebody to clone it. */
+static HaRejoinResult
+hold(HaRejoin *r)
+{
+	char why[sizeof(r->fault->text)];
+
+	memcpy(why, r->fault->text, sizeof(why));
+	ha_files_write_line(r->local->state, HA_LOCAL_NEEDS_CLONE, why);
+	if (!r->marked)
+		ha_files_write_line(r->local->state, HA_LOCAL_REJOINED, HA_EVENT(HA_EV_NEEDS_CLONE, why).text);
+	ha_fault(r->fault, "stop the server and run pg_haops rejoin --clone", "this member needs a clone: %.900s", why);
+	return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_HOLD;
+}
+
+static HaRejoinResult
+end_failed_clone(HaRejoin *r)
+{
+	bool interrupted = ha_process_interrupted();
+	bool leader_stays = !interrupted && ha_rejoin_leader_stays(r);
+	HaFault ignored;
+
+	clear_copy(r, &ignored);
+	r->again = !r->marked && !interrupted && !leader_stays;
+	if (leader_stays)
+		use_up_auto_clones(r, 1);
+	if (r->order->commanded || ha_rejoin_has_auto_clones_left(r->local->state))
+		return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_START;
+	ha_fault_prefix(r->fault, "pg_haops.auto_clone has given up: ");
+	return hold(r);
+}
+
 HaRejoinResult
 ha_rejoin_clone(HaRejoin *r)
 {
+	HaLost lost;
+
+	if (!r->order->commanded && !ha_rejoin_has_auto_clones_left(r->local->state))
+	{
+		ha_fault(r->fault, NULL, "pg_haops.auto_clone has given up");
+		return hold(r);
+	}
+	if (!keep_lost_before_clone(r, &lost))
+	{
+		use_up_auto_clones(r, AUTO_CLONES_MAX);
+		return hold(r);
+	}
 	ha_files_remove(r->local->state, HA_LOCAL_NEEDS_CLONE);
 	if (!r->leader.config.rule.sync) /* else the data quorum keeps old data from being elected */
 		ha_files_write_line(r->local->state, HA_LOCAL_GIVEN_UP, "a clone has begun");
 	ha_rejoin_tell(r, "cloning from %s", ha_rejoin_leader(r)->name);
 	if (!clone_copy(r))
-	{
-		HaFault ignored;
-
-		clear_copy(r, &ignored);
-		r->again = !r->marked && !ha_process_interrupted() && !ha_rejoin_leader_stays(r);
-		return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_START;
-	}
-	keep_lost_before_clone(r);
+		return end_failed_clone(r);
+	give_up_old_wal(r, &lost);
 	if (!ha_rejoin_mark(r, HA_MARKER_CLONE, HA_MARKER_COPIED) || !ha_rejoin_save(r) ||
 		!ha_rejoin_mark(r, HA_MARKER_CLONE, HA_MARKER_WORK))
 		return HA_REJOIN_FAILED;
+	use_up_auto_clones(r, AUTO_CLONES_MAX); /* if this one does not help, another one would not */
 	return ha_rejoin_clone_swap(r);
 }
 
 HaRejoinResult
 ha_rejoin_clone_or_hold(HaRejoin *r)
 {
-	char why[sizeof(r->fault->text)];
-
-	memcpy(why, r->fault->text, sizeof(why));
 	if (ha_process_interrupted())
 		return HA_REJOIN_FAILED;
 	if (!r->fault->lasting && (!r->marked || r->marker.phase == HA_MARKER_ALTERED))
 		return HA_REJOIN_START;
-	if (r->order->allow_clone || (r->order->auto_clone && r->marked))
-	{
-		ha_rejoin_tell(r, "%s", why);
-		memset(r->fault, 0, sizeof(*r->fault));
-		return ha_rejoin_clone(r);
-	}
-	ha_files_write_line(r->local->state, HA_LOCAL_NEEDS_CLONE, why);
-	if (!r->marked)
-		ha_files_write_line(r->local->state, HA_LOCAL_REJOINED, HA_EVENT(HA_EV_NEEDS_CLONE, why).text);
-	ha_fault(r->fault, "stop the server and run pg_haops rejoin --clone", "this member needs a clone: %.900s", why);
-	return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_HOLD;
+	if (!r->order->allow_clone && !(r->order->auto_clone && r->marked))
+		return hold(r);
+	ha_rejoin_tell(r, "%s", r->fault->text);
+	memset(r->fault, 0, sizeof(*r->fault));
+	return ha_rejoin_clone(r);
 }

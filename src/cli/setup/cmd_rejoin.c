@@ -30,6 +30,7 @@ static struct
 	bool clone;
 	bool allow_clone;
 	bool auto_clone;
+	bool asked;
 	long patience_s;
 } given = {.patience_s = 30};
 
@@ -46,7 +47,8 @@ static const HaOption options[] =
 	 {"in-place", HA_OPTION_FLAG, &given.in_place, NULL, "internal: execute the server command given after --", 0, 0},
 	 {"resume", HA_OPTION_FLAG, &given.resume, NULL, "internal: continue an interrupted rejoin", 0, 0},
 	 {"auto-clone", HA_OPTION_FLAG, &given.auto_clone, NULL, "internal: pg_haops.auto_clone is on", 0, 0},
-	 {"lineage", HA_OPTION_TEXT, &given.lineage, "HOW", "internal: stream, rewind, clone or clone-now", 0, 0},
+	 {"lineage", HA_OPTION_TEXT, &given.lineage, "HOW", "internal: stream, rewind, clone, clone-now or clone-asked", 0,
+	  0},
 	 {"leader", HA_OPTION_TEXT, &given.leader, "ID", "internal: the current leader", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
@@ -111,13 +113,14 @@ become_server(const char *data, char **argv)
 	return HA_EXIT_FAILED;
 }
 
-/* "clone-now" is "clone", and permission to do it. */
+/* "clone-now" is "clone", and permission to do it; "clone-asked" is the same by a person's command. */
 static bool
 read_lineage(HaLineage *lineage)
 {
 	const char *text = given.lineage != NULL ? given.lineage : "stream";
 
-	if (strcmp(text, "clone-now") == 0)
+	given.asked = strcmp(text, "clone-asked") == 0;
+	if (strcmp(text, "clone-now") == 0 || given.asked)
 	{
 		given.allow_clone = true;
 		text = "clone";
@@ -201,6 +204,7 @@ ha_cmd_rejoin(int argc, char **argv)
 	order.patience_us = (HaUs) given.patience_s * 1000 * HA_US_PER_MS;
 	order.allow_clone = given.allow_clone;
 	order.auto_clone = given.auto_clone;
+	order.commanded = !given.in_place || given.asked;
 	order.stays = given.in_place;
 	if (!ha_machine_become_owner(&given.places, false, &fault) || !ha_local_open(&local, &given.places, &fault))
 	{

@@ -237,7 +237,7 @@ may_clone(void)
 
 	return pg_atomic_read_u32(&ha_cluster_shmem->auto_clone) != 0 && !ha_configuration_prevents_start() &&
 		RecoveryInProgress() && ha_shmem_status(&status) &&
-		ha_members_may_clone(&status, ha_clock_boot_us(), &since_us);
+		ha_members_may_clone(&status, ha_clock_boot_us(), &since_us) && ha_retry_may_clone();
 }
 
 void
@@ -287,6 +287,7 @@ ha_control_rejoin(HaComparison comparison, HaId leader)
 	ha_rejoin_shmem->rejoin = comparison;
 	ha_rejoin_shmem->rejoin_leader = leader;
 	ha_rejoin_shmem->rejoin_clones = comparison.lineage == HA_LINEAGE_CLONE && may_clone();
+	ha_rejoin_shmem->rejoin_commanded = false;
 	/* A standby serves reads while it waits for its next try; a primary must stop at once. */
 	pause_us = comparison.lineage != HA_LINEAGE_STREAM && RecoveryInProgress() ? ha_retry_left_us() : 0;
 	if (pause_us == 0)

@@ -60,6 +60,7 @@ typedef struct Wish
 	HaComparison comparison;
 	HaId leader;
 	bool clones;
+	bool commanded;
 } Wish;
 
 static bool recovers = false; /* this server has come as far as that */
@@ -91,7 +92,7 @@ static const char *
 wish_name(void)
 {
 	if (wish.clones)
-		return "clone-now";
+		return wish.commanded ? "clone-asked" : "clone-now";
 	return wish.comparison.lineage == HA_LINEAGE_STREAM ? "stream" :
 		wish.comparison.lineage == HA_LINEAGE_REWIND	? "rewind" :
 														  "clone";
@@ -195,6 +196,7 @@ keep_from_shmem(int code, Datum arg)
 	wish.comparison = ha_rejoin_shmem->rejoin;
 	wish.leader = ha_rejoin_shmem->rejoin_leader;
 	wish.clones = ha_rejoin_shmem->rejoin_clones;
+	wish.commanded = ha_rejoin_shmem->rejoin_commanded;
 	wish.there = true;
 	if (ha_rejoin_shmem->rejoin_closed && !ha_stops_asked())
 		ha_demands_close_next();

@@ -71,7 +71,7 @@ ha_restart_progress(const HaNode *node)
 	}
 	ha_rejoin_shmem->rejoin = (HaComparison){asked == HA_REQUEST_CLONE ? HA_LINEAGE_CLONE : HA_LINEAGE_STREAM, 0};
 	ha_rejoin_shmem->rejoin_leader = node->leader;
-	ha_rejoin_shmem->rejoin_clones = asked == HA_REQUEST_CLONE;
+	ha_rejoin_shmem->rejoin_clones = ha_rejoin_shmem->rejoin_commanded = asked == HA_REQUEST_CLONE;
 	ha_rejoin_shmem->rejoin_closed = asked == HA_REQUEST_RESTART_CLOSED;
 	ha_control_stop(true);
 }

@@ -1,6 +1,8 @@
 /*
  * rewind.c: see rewind.h.
  */
+#include <glob.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -16,12 +18,14 @@
 #include "common/files.h"
 #include "pgtools/login.h"
 #include "common/mac.h"
+#include "common/path.h"
 #include "common/process.h"
 
 /* Recovery and copying take as long as they take; these only end what hangs. */
 #define RECOVERY_LIMIT_US ((HaUs) 24 * 3600 * 1000 * HA_US_PER_MS)
 #define RUN_LIMIT_US ((HaUs) 24 * 3600 * 1000 * HA_US_PER_MS)
 #define TELL_PERCENT 20
+#define SLOT_DATABASE_OFFSET 80 /* in ReplicationSlotOnDisk, after four words and the name (15 to 19) */
 
 /*
  * The source would compile pg_rewind's list of files for a second, to run it for some milliseconds. The rest is for
@@ -171,6 +175,31 @@ stop_begun(void *self, const char *line)
 		kill(postmaster.pid, SIGINT);
 }
 
+/*
+ * From 16 on a logical slot needs hot_standby. Copies of the leader's slots are made again. A standby's own logical
+ * slot has been fed WAL that is not the leader's, so it would not outlast the rewind.
+ */
+static void
+remove_logical_slots(const HaLocal *local)
+{
+	glob_t found = {0};
+
+	(void) glob(ha_path("%s/pg_replslot/*/state", local->data).text, 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+	{
+		size_t size = 0;
+		char *state = ha_files_read(found.gl_pathv[i], BUFSIZ, &size);
+		uint32_t database = 0;
+
+		if (state != NULL && size >= SLOT_DATABASE_OFFSET + sizeof(database))
+			memcpy(&database, state + SLOT_DATABASE_OFFSET, sizeof(database));
+		free(state);
+		if (database != 0)
+			ha_files_remove_tree(dirname(found.gl_pathv[i]));
+	}
+	globfree(&found);
+}
+
 bool
 ha_rewind_stop_standby(const HaLocal *local, HaTli tli, HaFault *fault)
 {
@@ -212,11 +241,9 @@ ha_rewind_stop_standby(const HaLocal *local, HaTli tli, HaFault *fault)
 	const HaProcessJob job = {.argv = argv, .limit_us = RECOVERY_LIMIT_US, .line = stop_begun, .self = data};
 	HaProcessEnd end;
 
-	/* From 16 on a logical slot needs hot_standby. The rewind would remove all slots, and they are made again. */
-	if (ha_files_path(data, local->data, "pg_replslot"))
-		(void) ha_files_empty(data);
 	snprintf(data, sizeof(data), "%s", local->data);
 	snprintf(timeline, sizeof(timeline), "recovery_target_timeline=%u", tli);
+	remove_logical_slots(local);
 	if (ha_files_path(program, local->programs, "postgres") && run_with_room(local, &job, prepared, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));

@@ -46,12 +46,23 @@ ha_retry_lasts(void)
 	return failures() >= LASTING_FAILURES;
 }
 
+bool
+ha_retry_may_clone(void)
+{
+	char state[MAXPGPATH];
+
+	ha_guc_state_path(NULL, state);
+	return ha_rejoin_has_auto_clones_left(state);
+}
+
 void
 ha_retry_forget(void)
 {
 	char path[MAXPGPATH];
 
 	ha_guc_state_path(HA_LOCAL_REJOIN_FAILED, path);
+	unlink(path);
+	ha_guc_state_path(HA_LOCAL_AUTO_CLONES, path);
 	unlink(path);
 	unsetenv(HA_REJOIN_FAILURES_VARIABLE);
 }

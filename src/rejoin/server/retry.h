@@ -16,6 +16,9 @@ extern bool ha_retry_has_failed(void);
 /* Has it failed for a minute or more? Then the member may lack the commits of days. */
 extern bool ha_retry_lasts(void);
 
+/* Has pg_haops.auto_clone a try left? */
+extern bool ha_retry_may_clone(void);
+
 /* The next failure is the first. */
 extern void ha_retry_forget(void);
 

@@ -12,8 +12,9 @@ typedef struct HaRejoinShmem
 	pg_atomic_uint32 rejoin_asked;
 	HaComparison rejoin;
 	HaId rejoin_leader;
-	bool rejoin_clones; /* the program may clone */
-	bool rejoin_closed; /* the next start is one without hot_standby */
+	bool rejoin_clones;	   /* the program may clone */
+	bool rejoin_commanded; /* a person has asked for the clone */
+	bool rejoin_closed;	   /* the next start is one without hot_standby */
 } HaRejoinShmem;
 
 extern HaRejoinShmem *ha_rejoin_shmem;

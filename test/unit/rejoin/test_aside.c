@@ -249,28 +249,47 @@ test_keep(void **state)
 }
 
 static void
-test_prune(void **state)
+test_keep_without_room(void **state)
 {
-	static const char *const names[] = {"1-0000000000000001", "1-0000000000000002", "1-0000000000000003",
-										"1-0000000000000004"};
+	HaLost lost = lost_from(3 * SEGMENT, 3 * SEGMENT + 40, 3 * SEGMENT + 90);
 	char path[PATH_MAX];
-	char lost[PATH_MAX];
 
 	(void) state;
-	assert_true(ha_files_path(lost, folder.path, "lost"));
-	ha_lost_prune(folder.path, "");
-	for (size_t i = 0; i < 4; i++)
-	{
-		const struct timespec times[2] = {{(time_t) (1000 + i), 0}, {(time_t) (1000 + i), 0}};
+	put(data, "pg_wal/000000020000000000000003", "");
+	assert_true(ha_files_path(path, data, "pg_wal/000000020000000000000003"));
+	assert_int_equal(truncate(path, (off_t) ha_files_space(data)), 0); /* a sparse file */
+	assert_true(ha_lost_keep(&lost, data, &fault));
+	assert_string_equal(lost.name, "");
+	lost.needed = true;
+	assert_false(ha_lost_keep(&lost, data, &fault));
+	assert_non_null(strstr(fault.text, "no room"));
+}
 
-		assert_true(ha_files_path(path, lost, names[i]) && ha_files_make_directory(path, 0700));
-		assert_int_equal(utimensat(AT_FDCWD, path, times, 0), 0);
+static void
+test_prune(void **state)
+{
+	HaLost lost[4];
+	char path[4][PATH_MAX];
+
+	(void) state;
+	ha_lost_prune(folder.path, "", SEGMENT);
+	put(data, "pg_wal/000000020000000000000003", "checkpoint");
+	put(data, "pg_wal/000000020000000000000004", "fork");
+	for (int i = 0; i < 4; i++)
+	{
+		const struct timespec times[2] = {{1000 + i, 0}, {1000 + i, 0}};
+
+		lost[i] = lost_from(3 * SEGMENT, 4 * SEGMENT + (HaLsn) i, 4 * SEGMENT + 100);
+		lost[i].commits = i == 1;
+		assert_true(ha_lost_keep(&lost[i], data, &fault));
+		snprintf(path[i], PATH_MAX, "%.2000s/lost/%s", folder.path, lost[i].name);
+		assert_int_equal(utimensat(AT_FDCWD, path[i], times, 0), 0);
 	}
-	ha_lost_prune(folder.path, names[0]);
-	assert_true(there(lost, names[0]) && there(lost, names[3]));
-	assert_false(there(lost, names[1]) || there(lost, names[2]));
-	ha_lost_prune(folder.path, "");
-	assert_true(there(lost, names[0]) && there(lost, names[3]));
+	ha_lost_prune(folder.path, lost[0].name, SEGMENT);
+	assert_true(there(path[0], "000000020000000000000003") && there(path[3], "000000020000000000000003"));
+	assert_false(there(path[2], "."));
+	assert_false(there(path[1], "000000020000000000000003"));
+	assert_true(has(path[1], "000000020000000000000004", "fork"));
 }
 
 int
@@ -282,6 +301,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_cut_off_global, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_conflict, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_keep, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_keep_without_room, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_prune, set_up, tear_down),
 	};
 
