@@ -32,7 +32,6 @@
 #define STATUS_FOLDER XLOGDIR "/archive_status"
 #define SEGMENT ((HaLsn) wal_segment_size)
 #define UNREPORTED_SEGMENTS 4 /* more than a switchover lets a leader of 1.0 leave behind */
-#define KEPT_SEGMENTS_MAX 16  /* of a run of refused files; an interrupted command was at its end */
 #define SPARE_SEGMENTS 16
 #define SLOW_COMMAND_US (500 * HA_US_PER_MS)
 
@@ -299,23 +298,15 @@ ha_archive_progress_log(bool last, bool (*may_write)(void))
 bool
 ha_archive_progress_give_up(const char *file)
 {
-	static char kept[KEPT_SEGMENTS_MAX][MAXPGPATH];
 	static int count = 0;
 	HaLsn start = segment_start(file);
 	bool after_crash = start < ha_archive_progress().crash_lsn;
 	TimestampTz now = GetCurrentTimestamp();
 	HaArchiveProgress *shared;
 
-	if (after_crash)
-	{
-		char name[MAXPGPATH];
-
-		if (!keep_copy(XLOGDIR, file, false))
-			return false;
-		unlink(kept[count % KEPT_SEGMENTS_MAX]);
-		snprintf(name, sizeof(name), KEPT_FOLDER "/%s", file);
-		ha_guc_state_path(name, kept[count++ % KEPT_SEGMENTS_MAX]);
-	}
+	if (after_crash && !keep_copy(XLOGDIR, file, false))
+		return false;
+	count += after_crash;
 	shared = lock();
 	shared->refused_from = shared->refused_until == 0 ? start : shared->refused_from;
 	shared->refused_until = start + SEGMENT;

@@ -65,6 +65,8 @@ refuse_copy(void)
 			 errmsg("replication slot \"%s\" is a copy of the leader's", NameStr(MyReplicationSlot->data.name)),
 			 errhint(
 				 "Name all nodes and target_session_attrs=read-write, or use a slot whose name begins with local_.")));
+	if (am_walsender)
+		ha_slot_record_note_own_consumer(NameStr(MyReplicationSlot->data.name));
 	own.data = MyReplicationSlot->data;
 }
 

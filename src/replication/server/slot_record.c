@@ -26,6 +26,7 @@
 #define AGAIN_US (5000 * HA_US_PER_MS)
 #define MAPPINGS "pg_logical/mappings"
 #define MARK_PATH "pg_replslot/%s/pg_haops_copied"
+#define USED_PATH "pg_replslot/%s/pg_haops_used_on_standby"
 #define SNAPSHOT_BYTES_MAX ((size_t) 64 * 1024 * 1024)
 
 bool
@@ -107,6 +108,19 @@ ha_slot_record_mark(const HaSlotEntry *entry)
 
 	if (!ha_files_exists(path) && !ha_files_write(path, "", 0, 0600) && errno != ENOENT) /* dropped meanwhile */
 		ereport(ERROR, (errcode_for_file_access(), errmsg("pg_haops: could not create \"%s\": %m", path)));
+}
+
+bool
+ha_slot_record_has_own_consumer(const char *name)
+{
+	return ha_files_exists(psprintf(USED_PATH, name)) && !ha_slot_record_marked(name);
+}
+
+void
+ha_slot_record_note_own_consumer(const char *name)
+{
+	if (!ha_slot_record_has_own_consumer(name))
+		(void) ha_files_write(psprintf(USED_PATH, name), "", 0, 0600);
 }
 
 /* ---- The catalog rows that the copies need ---- */

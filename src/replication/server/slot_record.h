@@ -63,4 +63,11 @@ extern uint32 ha_slot_record_count_mappings(const HaSlotEntry *entry);
 extern bool ha_slot_record_marked(const char *name);
 extern void ha_slot_record_mark(const HaSlotEntry *entry);
 
+/*
+ * A standby's own slot that has had a consumer never gives way to a copy with its name. One without may be what another
+ * tool, such as Patroni, has copied.
+ */
+extern bool ha_slot_record_has_own_consumer(const char *name);
+extern void ha_slot_record_note_own_consumer(const char *name);
+
 #endif

@@ -7,6 +7,7 @@
 
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
+#include "common/files.h"
 #include "pgtools/login.h"
 #include "fence/server/gate.h"
 #include "fence/server/holders.h"
@@ -18,6 +19,8 @@
 #include "replication/server/archive_progress.h"
 
 #define PREFIX "pg_haops_"
+#define MARK_FOLDER "pg_replslot/%s"
+#define MARK_FILE "pg_haops_member" /* in the directory of a slot that has been a member's */
 
 typedef struct Found
 {
@@ -104,10 +107,25 @@ oldest_wal(XLogRecPtr lsn)
 	return lsn;
 }
 
+static bool
+is_marked(const char *name)
+{
+	return ha_files_exists(psprintf(MARK_FOLDER "/" MARK_FILE, name));
+}
+
+/* The name alone does not show that a slot is ours to drop: a user may have chosen the same prefix. */
+static void
+mark(const char *name)
+{
+	if (!is_marked(name))
+		(void) ha_files_write_line(psprintf(MARK_FOLDER, name), MARK_FILE, "");
+}
+
 static void
 make_slot(const char *name, bool keeps_all)
 {
 	ha_slot_create(name, RS_PERSISTENT);
+	mark(name);
 	ReplicationSlotReserveWal();
 	if (keeps_all)
 	{
@@ -242,7 +260,9 @@ ha_slots_keep(const HaStatus *status)
 	{
 		const HaMember *member = owner_of(status, found[i].name);
 
-		if (member == NULL && found[i].logical)
+		if (member != NULL)
+			mark(found[i].name);
+		else if (!is_marked(found[i].name))
 			continue;
 		if (found[i].user != 0)
 		{

@@ -3,7 +3,8 @@
  *
  * A promoted standby has only the slots that it had before, and without a slot the other members could not follow it
  * at once. So each node keeps a slot pg_haops_<name> for every other node, and a standby advances them to the
- * positions that the leader reports. A member's slot is dropped with the member. A slot that lost its WAL is created
+ * positions that the leader reports. A member's slot is dropped with the member; a user's slot with the same
+ * prefix stays. A slot that lost its WAL is created
  * again (S49). After a rewind or a clone it is not known where the others stand, so the new slots keep all WAL that is
  * there (S92).
  */
