@@ -93,11 +93,29 @@ thin(const char *directory, const HaActivitySegment *segment, uint16_t step_s, s
 	return ok;
 }
 
+int64_t
+ha_activity_keep_ms(const char *directory, int64_t now_ms, int64_t keep_ms)
+{
+	size_t count;
+	HaActivitySegment *list = ha_activity_segment_list(directory, &count);
+
+	for (int64_t later_ms = now_ms; list != NULL && count > 0 && now_ms - later_ms < keep_ms; count--)
+	{
+		int64_t end_ms = MIN(ha_activity_segment_end_ms(&list[count - 1]), later_ms);
+
+		keep_ms += MAX(later_ms - end_ms - HA_DAY_MS, 0);
+		later_ms = end_ms;
+	}
+	free(list);
+	return keep_ms;
+}
+
 bool
 ha_activity_retain(const char *directory, const HaActivityRetention *retention)
 {
 	size_t count;
 	HaActivitySegment *list = ha_activity_segment_list(directory, &count);
+	int64_t keep_ms = ha_activity_keep_ms(directory, retention->now_ms, retention->keep_ms);
 	int64_t bytes = 0;
 	bool done = true;
 
@@ -106,8 +124,7 @@ ha_activity_retain(const char *directory, const HaActivityRetention *retention)
 		const HaActivitySegment *segment = &list[--count];
 		HaPath path = ha_activity_segment_path(directory, segment);
 		uint16_t step_s = step_s_for(segment, retention->now_ms);
-		bool keep = bytes <= retention->max_bytes &&
-			ha_activity_segment_end_ms(segment) > retention->now_ms - retention->keep_ms;
+		bool keep = bytes <= retention->max_bytes && ha_activity_segment_end_ms(segment) > retention->now_ms - keep_ms;
 		struct stat file;
 
 		if (stat(path.text, &file) != 0)

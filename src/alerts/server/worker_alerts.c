@@ -11,6 +11,8 @@
 #include "runtime/server/workers.h"
 
 #include "access/xact.h"
+#include "activity/query.h"
+#include "activity/retention.h"
 #include "alerts/server/shmem.h"
 #include "common/clock.h"
 #include "inspect/server/monitor/guc_samples.h"
@@ -112,11 +114,15 @@ static void
 expire(void)
 {
 	HaUs now_us = ha_clock_now().boot_us;
+	int64 keep_ms;
 
 	if (expired_us != 0 && now_us - expired_us < EXPIRE_US)
 		return;
 	expired_us = now_us;
-	(void) ha_monitor_query(psprintf("SELECT haops_internal.alert_expire(interval '%d s')", ha_guc_sample_retention_s),
+	keep_ms = ha_activity_keep_ms(HA_ACTIVITY_DIRECTORY, ha_clock_wall_us() / 1000,
+								  ha_guc_sample_retention_s * INT64CONST(1000));
+	(void) ha_monitor_query(psprintf("SELECT haops_internal.alert_expire(interval '%lld s')",
+									 (long long) keep_ms / 1000),
 							0, NULL, QUERY_LIMIT_MS);
 }
 

@@ -182,13 +182,25 @@ ha_backup_expire_notes(const HaCatalog *catalog)
 	}
 }
 
+/* Can a later backup restore all of --keep? */
+static bool
+is_superseded(const HaCatalog *catalog, const HaBackup *backup, HaUs keep_us)
+{
+	for (const HaBackup *later = backup + 1; later < catalog->backup + catalog->count; later++)
+	{
+		if (later->state == HA_BACKUP_GOOD && ha_clock_wall_us() - later->ended_us >= keep_us)
+			return true;
+	}
+	return false;
+}
+
 /* It may come back, as when disks are changed, and need its WAL. */
 static bool
 is_one_away(const HaCatalog *catalog, HaUs keep_us)
 {
 	for (const HaBackup *backup = catalog->backup; backup < catalog->backup + catalog->count; backup++)
 	{
-		if (!backup->away || ha_clock_wall_us() - backup->started_us >= keep_us)
+		if (!backup->away || is_superseded(catalog, backup, keep_us))
 			continue;
 		ha_repository_say(catalog->repository,
 						  "nothing expires: the folder of backup %s is gone; if for good, remove notes/%s.json",

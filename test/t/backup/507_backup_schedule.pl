@@ -41,6 +41,20 @@ cmp_ok(substr((sort map { substr(File::Basename::basename($_), 8) } glob "$repos
 	'gt',
 	'0000000000000002', 'the WAL before it is gone');
 
+# ---- Backups that are older than --keep are away, and no later one covers that time ----
+
+my @needed = glob "$repository/wal/" . '?' x 24;
+my @folders = map { $_->{backup} } $backup->good;
+rename("$repository/base/$_", "$dir/$_") or die $! for @folders;
+$cluster->pass_time(16);
+$backup->start(qw(--drill-every never --keep 15s));
+ok($cluster->until_logged('backup', qr/nothing expires/), 'nothing expires');
+$backup->until_good(1);
+$backup->stop;
+is_deeply([ grep { !-e } @needed ], [], 'their WAL stays');
+rename("$dir/$_", "$repository/base/$_") or die $! for @folders;
+is(($backup->run('backups', '--verify'))[0], 0, 'and they are whole when they are back');
+
 # ---- A year ahead, and back ----
 
 $cluster->run_ok($ENV{CC} // 'cc', '-shared', '-fPIC', '-o', "$dir/wall_clock.so",
@@ -64,8 +78,9 @@ pass('and when it is right again, backups go on');
 $oldest = ($backup->good)[0];
 my @segments = glob "$repository/wal/" . '?' x 24;
 rename("$repository/base/$oldest->{backup}", "$dir/away") or die $!;
+my $logged = length $backup->log;
 $backup->take;
-$cluster->until_logged('backup', qr/nothing expires/);
+$cluster->until_logged('backup', qr/nothing expires/, $logged);
 ok($story->until_taken('feishu', qr/backup $oldest->{backup} can not be restored/), 'that is told');
 rename("$dir/away/pg_wal", "$dir/left") or die $!;
 rename("$dir/away", "$repository/base/$oldest->{backup}") or die $!;

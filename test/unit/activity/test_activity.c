@@ -147,8 +147,12 @@ the_oldest_goes_first(void **state)
 	retain(4, 5500);
 	assert_int_equal(calls(0, 9999, NULL), 300);
 	assert_int_equal(result.since_ms, START_MS + HA_HOUR_MS);
+	retain(366 * 24, INT64_MAX); /* the clock has jumped */
+	assert_int_equal(calls(0, 9999, NULL), 300);
+	for (int day = 1; day <= 7; day++)
+		receive(day * 24 * 360, day * 24 * 360, 1);
 	retain(7 * 24 + 3, INT64_MAX);
-	assert_int_equal(calls(0, 9999, NULL), 100);
+	assert_int_equal(calls(0, 2000, NULL), 100);
 }
 
 static void
