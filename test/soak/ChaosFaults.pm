@@ -11,6 +11,7 @@ package ChaosFaults;
 use strict;
 use warnings;
 use IO::Socket::UNIX;
+use List::Util ();
 
 my %kind;
 
@@ -139,6 +140,15 @@ sub cut
 	};
 }
 
+# As when the switch restarts. The links return one after another.
+sub cut_all
+{
+	my ($cluster) = @_;
+	my @undo = map { cut(qw(in out))->($cluster, $_) } $cluster->names;
+
+	return sub { $_->() for List::Util::shuffle(@undo); return };
+}
+
 sub hang_archive
 {
 	my ($cluster, $victim) = @_;
@@ -153,6 +163,7 @@ $kind{'disk hangs'} = { begin => spoil_disk('w') };
 $kind{'disk flushes nothing'} = { begin => spoil_disk('f') };
 $kind{'disk full'} = { begin => spoil_disk('n') };
 $kind{'cut off'} = { begin => cut(qw(in out)), network => 1 };
+$kind{'all links down'} = { begin => \&cut_all, network => 1, all => 1, silent => 1 };
 $kind{'hears nobody'} = { begin => cut('in'), network => 1 };
 $kind{'is not heard'} = { begin => cut('out'), network => 1 };
 $kind{'restore_command hangs'} = { begin => \&hang_archive, standby => 1 };

@@ -230,6 +230,58 @@ sub cluster_power_loss
 	return;
 }
 
+# All are stopped cleanly in a random order while clients write, and start in another one; the last may come very late.
+sub site_shutdown
+{
+	my ($run) = @_;
+	my $cluster = $run->{cluster};
+	my %off;
+
+	for my $name (shuffle($cluster->names))
+	{
+		$off{$name} = begin_on($run, $name, 'stop', BACK_S);
+		pump($run, rand() < 0.5 ? rand 0.3 : rand 3);
+	}
+	pump($run, 0.1) while grep { $cluster->lives($cluster->{server}{$_}) } $cluster->names;
+	for my $name (shuffle($cluster->names))
+	{
+		pump($run, keys %off > 1 ? rand 2 : rand 25);
+		report('%s boots', $name);
+		end_fault(delete $off{$name});
+		$cluster->supervise;
+	}
+	return;
+}
+
+sub switch_reboot
+{
+	my ($run) = @_;
+	my $seconds = 1 + rand 10;
+	my $outage = begin_on($run, $run->{leader}, 'all links down', $seconds);
+
+	pump($run, $seconds);
+	end_fault($outage);
+	return;
+}
+
+# Runs a sequence that may cost no commit in any mode. Returns what is wrong.
+sub run_lossless
+{
+	my ($run, $name, $sequence) = @_;
+	my $from = @{ $run->{prober}{acks} };
+
+	pump($run, $option{'election-timeout'});	# so that it is judged alone
+	$sequence->($run);
+	$figure{$name}++;
+	my @ill = await_health($run);
+	return @ill if @ill;
+	my @acks = @{ $run->{prober}{acks} };
+	my %there = map { $_ => 1 } split(/\n/, $run->{cluster}->sql($run->{leader},
+			"SELECT client || ' ' || seq FROM haops_bench"));
+	my $lost = grep { !$there{"$_->[1] $_->[3]"} } @acks[ $from .. $#acks ];
+	return $lost ? "$lost acknowledged rows are missing after $name" : ();
+}
+
 # The leader fails in one of these ways while all standbys lag.
 sub fail_ahead_of_standbys
 {
@@ -253,6 +305,8 @@ sub run_sequences
 	my ($run, $number) = @_;
 
 	my @ill = await_health($run);
+	@ill = run_lossless($run, site_shutdowns => \&site_shutdown) if !@ill;
+	@ill = run_lossless($run, switch_reboots => \&switch_reboot) if !@ill && $run->{cluster}->net;
 	return @ill if @ill;
 	if ($number % 2 == 0)
 	{
@@ -535,6 +589,7 @@ for my $i (0 .. $#modes)
 }
 
 printf $out "%-24s %d\n", $_, $drawn{$_} // 0 for ChaosFaults::kinds(!$hindrance);
+printf $out "%-24s %d\n", $_, $figure{$_} // 0 for qw(site_shutdowns switch_reboots);
 print JSON::PP->new->canonical->encode({ %figure, seed => $option{seed}, rounds => $number, passed => $passed,
 	failed => $failed, faults => \%drawn }), "\n" if $option{json};
 print $out "chaos: $passed passed, $failed failed\n";
