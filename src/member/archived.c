@@ -20,7 +20,7 @@
 #define FETCHED "pg_wal/RECOVERYHISTORY"
 #define FETCH_LIMIT_US (20 * 1000 * HA_US_PER_MS)
 #define SPARE_BYTES ((uint64_t) 4 << 30) /* for the rewind and the server */
-#define TIMELINES_MAX 1000 /* a command that never fails */
+#define TIMELINES_MAX 1000				 /* a command that never fails */
 
 bool
 ha_archived_mark(const char *data, const char *below, HaFault *fault)
@@ -95,23 +95,30 @@ ha_archived_keep_pending(const HaLocal *local, HaLsn fork, uint32_t segment_byte
 	(void) ha_files_sync_directory(folder.text);
 }
 
-bool
-ha_archived_fetch(const HaLocal *local, const char *command, const char *name, const char *path, HaUs limit_us)
+void
+ha_archived_expand(const char *command, const char *name, const char *path, char line[HA_ARCHIVED_LINE_SIZE])
 {
-	char line[4 * HA_PGDATA_VALUE_SIZE] = "";
-	const char *const argv[] = {"/bin/sh", "-c", line, NULL};
-	const HaProcessJob job = {.argv = argv, .keep_environment = true, .directory = local->data, .limit_us = limit_us};
-	HaProcessEnd end;
-
+	line[0] = '\0';
 	for (const char *c = command; *c != '\0'; c++)
 	{
 		size_t used = strlen(line);
 		char letter = c[0] == '%' && c[1] != '\0' && strchr("fpr%", c[1]) != NULL ? *++c : '\0';
 		const char *word = letter == 'f' ? name : letter == 'p' ? path : letter == 'r' ? NO_SEGMENT : NULL;
 
-		snprintf(line + used, sizeof(line) - used, "%.*s", word != NULL ? (int) strlen(word) : 1,
+		snprintf(line + used, HA_ARCHIVED_LINE_SIZE - used, "%.*s", word != NULL ? (int) strlen(word) : 1,
 				 word != NULL ? word : c);
 	}
+}
+
+bool
+ha_archived_fetch(const HaLocal *local, const char *command, const char *name, const char *path, HaUs limit_us)
+{
+	char line[HA_ARCHIVED_LINE_SIZE];
+	const char *const argv[] = {"/bin/sh", "-c", line, NULL};
+	const HaProcessJob job = {.argv = argv, .keep_environment = true, .directory = local->data, .limit_us = limit_us};
+	HaProcessEnd end;
+
+	ha_archived_expand(command, name, path, line);
 	return ha_process_run(&job, &end) &&
 		ha_files_exists(ha_path("%s/%s", path[0] == '/' ? "" : local->data, path).text);
 }

@@ -21,6 +21,11 @@ extern bool ha_archived_mark(const char *data, const char *below, HaFault *fault
  */
 extern void ha_archived_keep_pending(const HaLocal *local, HaLsn fork, uint32_t segment_bytes);
 
+/* The shell's line by which a restore_command fetches the file `name` to `path`. */
+#define HA_ARCHIVED_LINE_SIZE (4 * HA_PGDATA_VALUE_SIZE)
+extern void
+ha_archived_expand(const char *command, const char *name, const char *path, char line[HA_ARCHIVED_LINE_SIZE]);
+
 /* Runs a restore_command in the data directory. True if `path`, absolute or from there, exists afterwards. */
 extern bool
 ha_archived_fetch(const HaLocal *local, const char *command, const char *name, const char *path, HaUs limit_us);

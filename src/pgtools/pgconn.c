@@ -221,6 +221,17 @@ ha_pgconn_close(PGconn *conn)
 }
 
 bool
+ha_pgconn_ping(const char *address, unsigned port, const char *role)
+{
+	char number[16];
+	const char *const names[] = {"hostaddr", "port", "user", "sslmode", "gssencmode", "connect_timeout", NULL};
+	const char *const values[] = {address, number, role, "disable", "disable", "2", NULL};
+
+	snprintf(number, sizeof(number), "%u", port);
+	return PQpingParams(names, values, 0) == PQPING_OK;
+}
+
+bool
 ha_pgconn_ask(const char *conninfo, const char *password, const char *sql, char *text, size_t size, HaUs limit_us,
 			  HaFault *fault)
 {

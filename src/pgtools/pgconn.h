@@ -30,6 +30,9 @@ extern bool
 ha_pgconn_ask_on(struct pg_conn *conn, const char *sql, char *text, size_t size, HaUs limit_us, HaFault *fault);
 extern void ha_pgconn_close(struct pg_conn *conn);
 
+/* Does any server take connections there? As pg_isready, without a login, in two seconds at the most. */
+extern bool ha_pgconn_ping(const char *address, unsigned port, const char *role);
+
 /* For one host. pg_stat_statements counts nothing of this session, if the role may turn that off. */
 extern struct pg_conn *ha_pgconn_open_untracked(const char *conninfo, HaUs limit_us, HaFault *fault);
 

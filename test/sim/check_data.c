@@ -87,6 +87,8 @@ promotion_fits(SimWorld *w, const SimHost *h, const SimTerm *t)
 				 (unsigned long long) t->claimed);
 	if (own == NULL || own->term != h->fence.gate.term || own->start != end || own->tli != pg->tli)
 		sim_fail(w, h, "promotion_fits", "the configuration names another timeline (R16)");
+	if (pg->tli <= sim_pg_archived_tli(w, h))
+		sim_fail(w, h, "promotion_fits", "the archive has timeline %u already (R17)", pg->tli);
 	for (uint32_t i = 0; i + 1 < history->count; i++)
 	{
 		if (history->entry[i].tli >= pg->tli)

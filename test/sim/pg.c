@@ -46,6 +46,12 @@ flushed(const SimWorld *w, const SimHost *h)
 	return h->pg.flush_known && (entry == NULL || entry->tli <= h->pg.partial_tli) ? lsn : 0;
 }
 
+HaTli
+sim_pg_archived_tli(const SimWorld *w, const SimHost *h)
+{
+	return w->seed % 7 == 3 ? 3 * (HaTli) (h - w->host) : 0;
+}
+
 HaPg
 sim_pg_facts(const SimWorld *w, SimHost *h)
 {
@@ -72,6 +78,7 @@ sim_pg_facts(const SimWorld *w, SimHost *h)
 		facts.checkpointed = pg->checkpointed;
 		return facts;
 	}
+	facts.archived_tli = sim_pg_archived_tli(w, h);
 	facts.no_wal = without_wal(w, pg) >= NO_WAL_TIMEOUTS * timeout;
 	facts.target_tli = without_wal(w, pg) >= timeout ? pg->target_tli : 0;
 	facts.receiving = pg->stream.conf != 0 || pg->stream.wanted != 0 || pg->stream.state != SIM_STREAM_OFF;

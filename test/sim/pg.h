@@ -89,6 +89,8 @@ typedef struct SimPg
 
 /* ---- pg.c: the server ---- */
 extern HaPg sim_pg_facts(const struct SimWorld *w, struct SimHost *h);
+/* In one schedule of seven, copies have left timelines in the archive, and each member has found another number. */
+extern HaTli sim_pg_archived_tli(const struct SimWorld *w, const struct SimHost *h);
 extern void sim_pg_start(struct SimWorld *w, struct SimHost *h);
 /* Everything is gone at once; WAL that was written but not flushed may survive when the machine does. */
 extern void sim_pg_crash(struct SimWorld *w, struct SimHost *h, bool machine_too);

@@ -273,7 +273,7 @@ sim_world_run(SimWorld *w, const SimSetup *setup, uint64_t seed)
 	w->trace = setup->trace;
 	w->now = 0;
 	w->calm_from = SIM_NEVER;
-	w->hash = seed;
+	w->seed = w->hash = seed;
 	ha_prng_seed(&w->prng, seed);
 	w->setup.k = 0;
 	if (setup->sync)

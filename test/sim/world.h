@@ -100,6 +100,7 @@ typedef struct SimHost
 typedef struct SimWorld
 {
 	SimSetup setup;
+	uint64_t seed;
 	HaPrng prng;
 	SimUs now;
 	SimUs calm_from; /* no faults from here on; SIM_NEVER = not yet */

@@ -13,6 +13,7 @@
 
 #define WAIT_MIN_MS 5000 /* standbys need this long to test themselves */
 #define HOLD_US (600 * 1000 * HA_US_PER_MS)
+#define ATTEMPTS_MAX 3 /* each one holds up commits and ends sessions */
 
 static struct
 {
@@ -20,7 +21,7 @@ static struct
 	HaUs retry_us;
 	HaUs promoted_us;
 	bool reported;			  /* the fault */
-	bool announced;			  /* the switchover */
+	unsigned attempts;		  /* at a switchover, since the fault began */
 	uint32_t previous_blocks; /* of the leader that this member followed last */
 	HaUs hold_until_us;
 } state;
@@ -43,7 +44,7 @@ choose_target(const HaEngine *engine, uint32_t blocks, HaUs now_us)
 {
 	static HaStatus status;
 
-	if ((blocks & ~state.previous_blocks) == 0 && now_us < state.hold_until_us)
+	if (blocks == 0 || ((blocks & ~state.previous_blocks) == 0 && now_us < state.hold_until_us))
 		return 0;
 	ha_engine_status(engine, &status);
 	return ha_readiness(&status, NULL) == HA_READINESS_READY ? ha_readiness_successor(&status) : 0;
@@ -73,7 +74,7 @@ void
 ha_auto_switchover_check(HaEngine *engine, const HaPg *pg)
 {
 	const HaNode *node = ha_engine_node(engine);
-	uint32_t blocks = pg->told_blocks & HA_BLOCKS_UNUSABLE;
+	uint32_t blocks = pg->told_blocks & (HA_BLOCKS_UNUSABLE | HA_BLOCKS_NO_LOGINS);
 	uint32_t limit_ms = pg_atomic_read_u32(&ha_cluster_shmem->stall_limit_ms);
 	HaUs wait_us = Max(limit_ms, WAIT_MIN_MS) * HA_US_PER_MS;
 	HaUs now_us = ha_clock_boot_us();
@@ -90,7 +91,8 @@ ha_auto_switchover_check(HaEngine *engine, const HaPg *pg)
 	if (blocks == 0 || !ha_role_leads(node->role))
 	{
 		state.since_us = 0;
-		state.reported = state.announced = false;
+		state.reported = false;
+		state.attempts = 0;
 		return;
 	}
 	if (state.since_us == 0)
@@ -101,13 +103,19 @@ ha_auto_switchover_check(HaEngine *engine, const HaPg *pg)
 	urgent = (blocks & HA_BLOCK_DISK_FULL) != 0 && now_us - state.promoted_us < wait_us;
 	if (node->role != HA_ROLE_LEADER || now_us < state.retry_us || !(lasted || urgent))
 		return;
-	target = limit_ms != 0 ? choose_target(engine, blocks, now_us) : 0;
+	if (state.attempts == ATTEMPTS_MAX)
+	{
+		report(engine, HA_EV_UNUSABLE, blocks);
+		state.attempts++;
+	}
+	target = limit_ms != 0 && state.attempts < ATTEMPTS_MAX ?
+		choose_target(engine, blocks & HA_BLOCKS_UNUSABLE, now_us) :
+		0;
 	if (target != 0 && start_switchover(engine, *pg, target))
 	{
-		if (!state.announced)
+		if (state.attempts++ == 0)
 			report(engine, HA_EV_STUCK, blocks);
-		state.announced = true;
-		state.retry_us = now_us + wait_us; /* each attempt holds up commits */
+		state.retry_us = now_us + wait_us;
 	}
 	else if (lasted && !state.reported)
 		report(engine, HA_EV_UNUSABLE, blocks);

@@ -429,6 +429,7 @@ ha_facts_read(HaPg *pg, const HaOrders *orders, const HaNode *node)
 		read_standby(pg, orders, node);
 	else
 		read_primary(pg, node);
+	pg->archived_tli = pg_atomic_read_u32(&ha_replication_shmem->archived_tli_last);
 	ha_extent_compare(pg, node);
 }
 

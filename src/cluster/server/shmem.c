@@ -13,4 +13,4 @@ init(void *memory)
 	ha_cluster_shmem = memory;
 }
 
-const HaShmemPart ha_cluster_shmem_part = {"pg_haops cluster", init, sizeof(HaClusterShmem)};
+const HaShmemPart ha_cluster_shmem_part = {"pg_haops cluster", init, sizeof(HaClusterShmem), sizeof(pg_atomic_uint32)};

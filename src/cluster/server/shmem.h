@@ -40,7 +40,11 @@ typedef struct HaClusterShmem
 	pg_atomic_uint32 login_failed;
 	pg_atomic_uint32 login_succeeded;
 	pg_atomic_uint32 login_test_token; /* identifies the test login, whose backend zeroes it if it fails */
-	pg_atomic_uint32 unusable_blocks;  /* of HA_BLOCKS_UNUSABLE; by the maintenance worker */
+	pg_atomic_uint32 unusable_blocks;  /* HA_BLOCKS_UNUSABLE and HA_BLOCKS_NO_LOGINS; by the maintenance worker */
+
+	/* See blocked_logins.h. Backends set the two flags, and the maintenance worker clears them. */
+	pg_atomic_uint32 client_admitted;
+	pg_atomic_uint32 client_rejected;
 
 	/* The command that holds up a promotion, on_opening. */
 	pg_atomic_uint32 opening_limit_ms;	/* for how long it may; 0 = there is none. Written by the maintenance worker */
@@ -55,6 +59,9 @@ typedef struct HaClusterShmem
 	/* For HaStatus, by the maintenance worker. */
 	pg_atomic_uint32 lag_limited;
 	pg_atomic_uint32 pause_left_s;
+
+	/* By the number of a PGPROC: the last process there that has completed its login (blocked_logins.h). */
+	pg_atomic_uint32 logged_in_pid[FLEXIBLE_ARRAY_MEMBER];
 } HaClusterShmem;
 
 extern HaClusterShmem *ha_cluster_shmem;

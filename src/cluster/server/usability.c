@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 
 #include "access/xact.h"
+#include "cluster/server/blocked_logins.h"
 #include "cluster/server/shmem.h"
 #include "common/clock.h"
 #include "pgtools/login.h"
@@ -19,7 +20,7 @@
 #include "utils/memutils.h"
 
 #define DATA_FREE_MIN_BYTES (1024 * 1024)
-#define DISK_INTERVAL_US (500 * HA_US_PER_MS)
+#define LOOK_INTERVAL_US (500 * HA_US_PER_MS)
 #define TEST_INTERVAL_US (2000 * HA_US_PER_MS)
 #define TEST_TIMEOUT_US (3000 * HA_US_PER_MS)
 #define TEST_NAME "pg_haops login test %u"
@@ -73,6 +74,7 @@ ha_usability_install(void)
 	prev_emit_log_hook = emit_log_hook;
 	emit_log_hook = note_failed_login;
 	RegisterXactCallback(note_successful_login, NULL);
+	ha_blocked_logins_install();
 }
 
 /* ---- In the maintenance worker ---- */
@@ -104,7 +106,8 @@ login_test_needed(const HaStatus *status)
 	const HaSummary *leader = ha_status_summary(status, status->leader);
 	uint32 blocks = pg_atomic_read_u32(&ha_cluster_shmem->unusable_blocks) | (leader != NULL ? leader->blocks : 0);
 
-	return pg_atomic_exchange_u32(&ha_cluster_shmem->login_failed, 0) != 0 || (blocks & HA_BLOCK_LOGINS_FAIL) != 0;
+	return pg_atomic_exchange_u32(&ha_cluster_shmem->login_failed, 0) != 0 || (blocks & HA_BLOCK_LOGINS_FAIL) != 0 ||
+		ha_blocked_logins_need_test();
 }
 
 static bool
@@ -125,7 +128,7 @@ start_login_test(HaPgWatch *test, const HaMember *self)
 	ok = ha_login_password(&key, password) && ha_login_conninfo(&key, self, psprintf(TEST_NAME, token), conninfo) &&
 		ha_pgconn_add(conninfo, sizeof(conninfo), "password", password);
 	if (ok)
-		ha_pgconn_watch(test, conninfo, "SELECT 1", 0, TEST_TIMEOUT_US);
+		ha_pgconn_watch(test, conninfo, HA_BLOCKED_LOGINS_TEST_SQL, 0, TEST_TIMEOUT_US);
 	ha_key_wipe(&key);
 	ha_mac_wipe(password, sizeof(password));
 	ha_mac_wipe(conninfo, sizeof(conninfo));
@@ -142,7 +145,7 @@ check_logins(HaUs now_us)
 	bool succeeded;
 
 	if (test.conn != NULL)
-		ha_pgconn_watch(&test, NULL, "SELECT 1", 0, TEST_TIMEOUT_US);
+		ha_pgconn_watch(&test, NULL, HA_BLOCKED_LOGINS_TEST_SQL, 0, TEST_TIMEOUT_US);
 	else if (now_us < due_us || !ha_shmem_status(&status) || !status.has_config)
 		return false;
 	else if (login_test_needed(&status))
@@ -165,14 +168,18 @@ check_logins(HaUs now_us)
 bool
 ha_usability_check(void)
 {
-	static HaUs disk_due_us = 0;
+	static HaUs due_us = 0;
 	HaUs now_us = ha_clock_boot_us();
 
-	if (now_us >= disk_due_us)
+	if (now_us >= due_us)
 	{
+		uint32 no_logins = ha_blocked_logins_check(now_us);
+
+		set_block(no_logins, true);
+		set_block(HA_BLOCKS_NO_LOGINS & ~no_logins, false);
 		set_block(HA_BLOCK_DISK_FULL,
 				  volume_full("base", DATA_FREE_MIN_BYTES) || volume_full("pg_wal", wal_segment_size));
-		disk_due_us = now_us + DISK_INTERVAL_US;
+		due_us = now_us + LOOK_INTERVAL_US;
 	}
 	return check_logins(now_us);
 }

@@ -8,6 +8,8 @@
  * and no other login has succeeded since the previous test. A client's failed login only starts a test, so no client
  * can fake the result, and a healthy server runs none. Timeouts and class 53 do not count: any role can use up
  * connections, locks or memory.
+ *
+ * It also publishes what blocked_logins.h finds.
  */
 #ifndef HA_CLUSTER_SERVER_USABILITY_H
 #define HA_CLUSTER_SERVER_USABILITY_H

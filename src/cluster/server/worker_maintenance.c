@@ -14,6 +14,7 @@
 
 #include "access/xlogrecovery.h"
 #include "catalog/pg_control.h"
+#include "cluster/server/archived_timelines.h"
 #include "cluster/server/guc_hooks.h"
 #include "cluster/server/shmem.h"
 #include "common/controldata_utils.h"
@@ -335,6 +336,7 @@ static const struct
 	{.run = ha_archive_progress_update}, /* before the first checkpoint removes inherited WAL */
 	{.poll = look_at_checkpoints},
 	{.run = ha_timelines_publish_start},
+	{.poll = ha_archived_timelines_look},
 	{.run = look_at_lag},
 	{.run = ha_catalog_locks_look},
 	{.run = ha_extent_raise_watermark},

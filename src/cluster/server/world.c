@@ -36,6 +36,7 @@
 #include "replication/server/prefetch.h"
 
 /* How often PostgreSQL is looked at while a decision waits for it. */
+#define STALL_MEMORY_US (600 * 1000 * HA_US_PER_MS)
 #define SILENCE_US (700 * HA_US_PER_MS) /* then a switchover goes on, at the price of a rewind */
 #define POLL_FAST_US (2 * HA_US_PER_MS)
 #define POLL_JOINING_US (10 * HA_US_PER_MS)
@@ -318,9 +319,29 @@ replaceable(const HaEngine *engine)
 	return ha_readiness(&status, NULL) == HA_READINESS_READY;
 }
 
+/* Has the lead been with every member that may have it, this one too, and has each stalled a short while ago? */
+static bool
+all_have_stalled(const HaEngine *engine)
+{
+	const HaConfig *config = &ha_engine_node(engine)->hard.config;
+	HaSet sound = 0;
+
+	for (HaSet rest = ha_config_data(config); rest != 0; rest &= rest - 1)
+		sound |= ha_config_may_lead(config, ha_set_first(rest)) ? ha_set_of(ha_set_first(rest)) : 0;
+	for (uint32_t i = 0; i < ha_engine_event_count(engine); i++)
+	{
+		const HaEventRecord *event = ha_engine_event(engine, i);
+
+		if (event->code == HA_EV_STUCK && llabs(ha_clock_wall_us() - event->key.wall_us) < STALL_MEMORY_US)
+			sound &= ~ha_set_of(event->key.origin);
+	}
+	return sound == 0;
+}
+
 /*
  * A leader whose server stands still resigns (S3, S7). If nobody takes over, it leads again when the core
- * lets it; while the trouble lasts it resigns again only when another member could take over.
+ * lets it; while the trouble lasts it resigns again only when another member could take over. A stall that has followed
+ * the lead all round comes from the load, and the leader stays.
  */
 static void
 check_watchdog(HaEngine *engine)
@@ -350,6 +371,12 @@ check_watchdog(HaEngine *engine)
 	seen_limit_ms = trouble == HA_STALL_DATA ? HA_WATCHDOG_DATA_FACTOR * limit_ms : limit_ms;
 	if (again && !replaceable(engine))
 		return;
+	if (all_have_stalled(engine))
+	{
+		if (!again)
+			ha_engine_say(engine, HA_EVENT_WITH(trouble, HA_EV_STUCK_EVERYWHERE));
+		return;
+	}
 	ha_engine_say(engine, HA_EVENT_WITH(trouble, HA_EV_STUCK));
 	ha_engine_resign(engine, HA_RESIGN_WAL_BROKEN);
 }

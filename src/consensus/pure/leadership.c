@@ -57,6 +57,8 @@ ha_leadership_begin(HaNode *node, HaEffects *fx)
 	node->wait = (HaLossWait){0};
 	node->left_early = false;
 	/* R17: whatever becomes of this term, no later leader takes the number of its timeline. */
+	if (node->role == HA_ROLE_ELECTED && node->hard.config.tli_max < node->pg.archived_tli)
+		node->hard.config.tli_max = node->pg.archived_tli;
 	if (node->role == HA_ROLE_ELECTED)
 		node->hard.config.tli_max++;
 	if (node->role == HA_ROLE_ELECTED && ha_config_manual(&node->hard.config))

@@ -94,6 +94,11 @@ typedef struct HaToken
 #define HA_BLOCK_DISK_FULL 0x1000000
 #define HA_BLOCKS_UNUSABLE (HA_BLOCK_LOGINS_FAIL | HA_BLOCK_DISK_FULL)
 
+/* No client gets in (cluster/server/blocked_logins.h). A leader stays: its sessions work, and the cause may follow. */
+#define HA_BLOCK_LOGINS_HANG 0x4000000
+#define HA_BLOCK_LOGINS_REJECTED 0x8000000
+#define HA_BLOCKS_NO_LOGINS (HA_BLOCK_LOGINS_HANG | HA_BLOCK_LOGINS_REJECTED)
+
 /* In the answer to a pre-vote only: it has not reached the end of its WAL since its start. */
 #define HA_BLOCK_RECOVERING 0x400
 
@@ -105,7 +110,8 @@ typedef struct HaToken
 
 /* These make a member the last choice only: it leads when no other one can. */
 #define HA_BLOCKS_DRAWBACK \
-	(HA_BLOCK_LACKS_SLOT | HA_BLOCK_SLOTS_FULL | HA_BLOCK_MISCONFIGURED | HA_BLOCK_CLOSED | HA_BLOCKS_UNUSABLE)
+	(HA_BLOCK_LACKS_SLOT | HA_BLOCK_SLOTS_FULL | HA_BLOCK_MISCONFIGURED | HA_BLOCK_CLOSED | HA_BLOCKS_UNUSABLE | \
+	 HA_BLOCKS_NO_LOGINS)
 
 /* These end with a clone only. */
 #define HA_BLOCKS_CLONE (HA_BLOCK_WAL_REMOVED | HA_BLOCK_NEEDS_CLONE)

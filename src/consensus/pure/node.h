@@ -55,6 +55,7 @@ typedef struct HaPg
 	HaTli tli;			   /* standby: of the last record replayed; primary: of the WAL it writes */
 	HaLsn tli_start;	   /* where that timeline began, 0 = not known */
 	HaTli target_tli;	   /* a standby that wants WAL and gets none: the timeline that its recovery aims at, else 0 */
+	HaTli archived_tli;	   /* the highest timeline that the archive is known to have, perhaps a copy's; 0 = none */
 	bool gap;			   /* a standby does not ask for the next WAL: its own ends in a torn or damaged record */
 	bool promoting;		   /* a standby: a promotion was requested in this run of the server */
 	uint32_t blocks;	   /* HA_BLOCK_...: why it may not campaign */

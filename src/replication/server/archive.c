@@ -231,6 +231,13 @@ pass_refused(const char *file)
 }
 
 static bool
+is_archived_timeline(HaTli tli)
+{
+	return tli >= pg_atomic_read_u32(&ha_replication_shmem->archived_tli_first) &&
+		tli <= pg_atomic_read_u32(&ha_replication_shmem->archived_tli_last);
+}
+
+static bool
 archive(HA_ARCHIVE_ARGS(const char *file, const char *path))
 {
 	bool done;
@@ -238,7 +245,7 @@ archive(HA_ARCHIVE_ARGS(const char *file, const char *path))
 	/* The archive may have the real file. */
 	if (ha_timelines_placeholder(path) &&
 		(!ha_preflight_member || XLogArchivingAlways() || timeline_of(file) > GetWALInsertionTimeLine() ||
-		 timeline_of(file) <= ha_archive_progress().history_tli))
+		 timeline_of(file) <= ha_archive_progress().history_tli || is_archived_timeline(timeline_of(file))))
 		return true;
 	if (!ha_preflight_member)
 		return run_command(file);

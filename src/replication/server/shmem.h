@@ -73,6 +73,8 @@ typedef struct HaReplicationShmem
 	HaArchiveProgress archive;
 	pg_atomic_uint32 archive_failing;		/* 1 = the last command has failed */
 	pg_atomic_uint64 archive_began_us;		/* of the command that runs; 0 = none */
+	pg_atomic_uint32 archived_tli_first;	/* timelines beyond the cluster's whose history files the archive has; */
+	pg_atomic_uint32 archived_tli_last;		/* 0 = none (cluster/server/archived_timelines.h) */
 	pg_atomic_uint32 archive_wants_segment; /* 1 = the archiver has no other file to try the command with */
 
 	/* Written by the maintenance worker. */

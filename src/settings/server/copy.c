@@ -191,7 +191,7 @@ refuse_members(Port *port, int status)
 		prev_authentication(port, status);
 	if (status == STATUS_OK && (ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0))
 		ereport(FATAL,
-				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
+				(errcode(ERRCODE_NO_MEMBER),
 				 errmsg("this server is no member of a cluster: the role \"%s\" does not log in", port->user_name)));
 }
 

@@ -14,6 +14,9 @@ extern void ha_copy_release(void);
 /* Of the postmaster of a member, before recovery: raises FATAL without a state directory. */
 extern void ha_copy_require_state(void);
 
+/* With this code a copy refuses the members' roles. It is in the class of refused logins. */
+#define ERRCODE_NO_MEMBER MAKE_SQLSTATE('2', '8', 'H', 'A', '1')
+
 /* In _PG_init of a server that is no member: a copy has the passwords of keys that may be retired, and takes none. */
 extern void ha_copy_install(void);
 

@@ -285,6 +285,8 @@ show_logins(void)
 	char *text = palloc0(2 * (sizeof(ha_settings_shmem->logins.login) + sizeof(HaSeenLogin)) + 1);
 	char *to = text;
 	static HaSeenLogin anybody;
+	int admitted = 0;
+	int rejected = 0;
 
 	if (!has_rules || RecoveryInProgress())
 		return "";
@@ -322,12 +324,17 @@ show_logins(void)
 			!ha_certificate_trusts(GetConfigOption("ssl_ca_file", false, false), login.authority))
 			continue;
 		login.groups = ha_entry_groups(login.role);
-		if (!find_method(&login, &method) || method == uaReject)
+		if (!find_method(&login, &method))
 			continue;
+		rejected += method == uaReject;
+		if (method == uaReject)
+			continue;
+		admitted++;
 		login.method = method;
 		login.writes = anybody.writes;
 		to += hex_encode((const char *) &login, sizeof(login), to);
 	}
+	pg_atomic_write_u32(&ha_settings_shmem->admits_no_client, admitted == 0 && rejected > 0);
 	return text;
 }
 

@@ -14,6 +14,7 @@ typedef struct HaSettingsShmem
 	pg_atomic_uint32 configuration_answers; /* and up to which one that is done */
 	pg_atomic_uint32 logins_tried;			/* once since the start: logins.h */
 	pg_atomic_uint32 locks_out;				/* this standby would refuse a client of the leader */
+	pg_atomic_uint32 admits_no_client;		/* set by a member's session: pg_hba.conf rejects all of `logins` */
 
 	HaSeenLogins logins;
 	pg_atomic_uint32 unfit; /* HA_UNFIT_... (fitness.h) */

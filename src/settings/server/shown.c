@@ -316,6 +316,27 @@ ha_shown_after_reload(const char *name)
 	return value;
 }
 
+const char *
+ha_shown_restore_command(void)
+{
+	const char *value = "";
+	char orders[MAXPGPATH];
+	ConfigVariable *head;
+	struct stat own;
+	struct stat file;
+
+	ha_guc_state_path(HA_LOCAL_SERVER_CONF, orders);
+	if (!read_settings(true, &head) || stat(orders, &own) != 0)
+		return value;
+	for (const ConfigVariable *line = head; line != NULL; line = line->next)
+	{
+		if (pg_strcasecmp(line->name, "restore_command") == 0 && stat(line->filename, &file) == 0 &&
+			(file.st_ino != own.st_ino || file.st_dev != own.st_dev))
+			value = line->value;
+	}
+	return value;
+}
+
 bool
 ha_shown_will_be_on(const char *name)
 {

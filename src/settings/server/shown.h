@@ -25,6 +25,9 @@ extern bool ha_shown_is_asked(const char *name);
 
 /* What the files say of a setting, which a promotion reloads; else its present value. */
 extern const char *ha_shown_after_reload(const char *name);
+
+/* The user's restore_command, which server.conf hides most of the time; "" = none. */
+extern const char *ha_shown_restore_command(void);
 extern bool ha_shown_will_be_on(const char *name);
 
 /* The file of a member's ha worker that the configuration includes; NULL = none. */

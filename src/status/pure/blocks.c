@@ -87,6 +87,18 @@ static const Block table[] = {
 	 {"logins fail with a server error", "登录因服务器错误而失败"},
 	 {"its log has the error; if shared memory is missing, set RemoveIPC=no in logind.conf and restart it",
 	  "错误见其日志；如果缺少共享内存，请在 logind.conf 中设置 RemoveIPC=no 并重启它"}},
+	{HA_BLOCK_LOGINS_HANG,
+	 "logins_hang",
+	 {"new logins hang", "新的登录被卡住"},
+	 {"look in ps for its processes in \"authentication\" or \"startup\"; end the transaction that has locked a "
+	  "system catalog, or check the LDAP, RADIUS or DNS server that pg_hba.conf relies on",
+	  "用 ps 查看处于 \"authentication\" 或 \"startup\" 状态的进程；结束锁住系统表的事务，或检查 pg_hba.conf "
+	  "依赖的 LDAP、RADIUS 或 DNS 服务器"}},
+	{HA_BLOCK_LOGINS_REJECTED,
+	 "logins_rejected",
+	 {"its pg_hba.conf rejects all clients", "pg_hba.conf 拒绝了所有客户端"},
+	 {"its log names the rejected clients; fix its pg_hba.conf, and reload",
+	  "被拒绝的客户端见其日志；请修复 pg_hba.conf 并重载配置"}},
 	{HA_BLOCK_NO_FOLLOWERS,
 	 "no_followers",
 	 {"its pg_hba.conf lets no standby connect again", "pg_hba.conf 不允许备库重新连接"},

@@ -95,12 +95,15 @@ check_readiness(const Context *c)
 	HaReadiness readiness = ha_readiness(c->status, &candidate);
 	const char *reason = ha_readiness_text(readiness, c->language);
 	bool well = ha_verdict_is_well(c->verdict.code);
+	const HaSummary *leader = ha_status_summary(c->status, c->status->leader);
 	HaProblem *summary = &c->result->summary;
 
 	if (!ha_status_leads(c->status) && c->input->incompatible != 0)
 		*summary = PROBLEM(c, LEADER_UNKNOWN, NULL);
 	else if (readiness == HA_READINESS_UNKNOWN)
 		*summary = PROBLEM(c, NO_LEADER, NULL);
+	else if (leader != NULL && (leader->blocks & HA_BLOCKS_NO_LOGINS) != 0)
+		*summary = PROBLEM(c, NO_LOGINS, name_of(c, leader->id));
 	else if (readiness == HA_READINESS_READY)
 	{
 		*summary = well ? PROBLEM(c, READY, reason, name_of(c, candidate)) :
@@ -337,6 +340,13 @@ check_state(const Context *c, HaMemberRow row)
 }
 
 static void
+check_address(const Context *c, HaMemberRow row)
+{
+	if (row.state == HA_STATE_SILENT && ha_members_has_other_server(c->input->log, row.member->id))
+		add(c, PROBLEM(c, OTHER_SERVER, row.member->name));
+}
+
+static void
 check_blocks(const Context *c, HaMemberRow row)
 {
 	uint32_t blocks = blocks_of(c, &row);
@@ -384,6 +394,8 @@ ha_diagnose(const HaDiagnosisInput *input, HaLanguage language, HaDiagnosis *dia
 	for (HaSet rest = ha_config_arbiter(config) != 0 ? ha_config_data(config) : 0; rest != 0; rest &= rest - 1)
 		check_etcd_of(&c, ha_set_first(rest), ha_set_first(ha_config_arbiter(config)));
 	check_maintenance(&c);
+	for (uint32_t i = 0; i < config->member_count; i++)
+		check_address(&c, ha_members_row(c.status, &config->member[i]));
 	for (uint32_t i = 0; i < config->member_count; i++)
 		check_state(&c, ha_members_row(c.status, &config->member[i]));
 	for (uint32_t i = 0; i < config->member_count; i++)

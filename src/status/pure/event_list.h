@@ -358,6 +358,23 @@
 	  "no automatic failover: the other members were stopped before the last leader $1, and may lack its last " \
 	  "commits; start that server, or run \"pg_haops failover --force\"", \
 	  "无法自动切换：其他成员先于上一任主库 %1 停止，可能缺少它最后的提交；请启动该服务器，或运行 " \
-	  "\"pg_haops failover --force\"")
+	  "\"pg_haops failover --force\"") \
+	X(STUCK_EVERYWHERE, HA_EVENT_KIND_SERVER, CRITICAL, \
+	  "the leader is stuck, and stays because every member was stuck in the last 10 minutes: %d", \
+	  "主库卡住，但所有成员在最近 10 分钟内都卡住过，因此不再切换：%d", .detail = stall_text, \
+	  .ended_by = HA_EV_UNSTUCK, .title = {"%o is stuck, and a failover did not help", "%o 已卡住，故障切换未能解决"}, \
+	  .advice = {"Look for a cause that all members share, such as the load or the storage.", \
+				 "请排查所有成员共有的原因，例如负载或存储。"}) \
+	X(OTHER_SERVER, HA_EVENT_KIND_SERVER, CRITICAL, \
+	  "a server that is no member runs at the address of $1, and may be a second primary", \
+	  "%1 的地址上运行着一个不属于集群的服务器，它可能成为第二个主库", .lasts = HA_UNTIL_ENDED, \
+	  .ended_by = HA_EV_OTHER_SERVER_GONE, \
+	  .title = {"another server runs at a member's address", "某个成员的地址上运行着其他服务器"}, \
+	  .advice = {"It may be a restored backup. Save what clients have written there, and stop it.", \
+				 "它可能是还原的备份。请保存客户端写入其中的数据，然后停止它。"}) \
+	X(OTHER_SERVER_GONE, HA_EVENT_KIND_SERVER, INFO, "the other server at the address of $1 is gone", \
+	  "%1 的地址上已没有其他服务器", .sent = true, \
+	  .title = {"the other server at a member's address is gone", "成员地址上的其他服务器已消失"}, \
+	  .advice = {"Nothing to do.", "无需处理。"})
 
 #endif

@@ -106,7 +106,7 @@ is_well(const HaMemberRow *row)
 		(row->summary == NULL ||
 		 !(row->summary->blocks &
 		   (HA_BLOCK_MISCONFIGURED | HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_BLANK_TABLESPACE | HA_BLOCK_SLOTS_FULL |
-			HA_BLOCK_NO_FOLLOWERS | HA_BLOCKS_UNUSABLE))) &&
+			HA_BLOCK_NO_FOLLOWERS | HA_BLOCKS_UNUSABLE | HA_BLOCKS_NO_LOGINS))) &&
 		ha_state_severity(row->state) == HA_SEVERITY_INFO;
 }
 
@@ -249,6 +249,19 @@ ha_members_etcd_problem(HaEventLog log, HaId id)
 			problem = record->code == HA_EV_ETCD_PROBLEM ? ha_event_arg(record, 1) : (HaEventText){""};
 	}
 	return problem;
+}
+
+bool
+ha_members_has_other_server(HaEventLog log, HaId id)
+{
+	for (uint32_t i = log.count; i-- > 0;)
+	{
+		const HaEventRecord *record = &log.record[i];
+
+		if (record->member == id && (record->code == HA_EV_OTHER_SERVER || record->code == HA_EV_OTHER_SERVER_GONE))
+			return record->code == HA_EV_OTHER_SERVER;
+	}
+	return false;
 }
 
 const HaEventRecord *

@@ -109,4 +109,7 @@ extern void ha_members_label(const HaConfig *config, HaId id, char *name, size_t
 /* The problem with etcd that this member has reported; empty if there is none, or it is over. */
 extern HaEventText ha_members_etcd_problem(HaEventLog log, HaId id);
 
+/* Has a leader found another server at this member's address, and not seen it go? */
+extern bool ha_members_has_other_server(HaEventLog log, HaId id);
+
 #endif

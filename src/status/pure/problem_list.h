@@ -128,6 +128,14 @@
 	X(ETCD_UNUSABLE, "etcd_unusable", CRITICAL, "%1 cannot use etcd%2%3", "%1 无法使用 etcd%2%3", \
 	  "fix it soon: without etcd there is no failover", "请尽快修复：没有 etcd 时无法自动切换") \
 	X(ETCD_FILLING, "etcd_filling", WARNING, "etcd: %1", "etcd：%1", "set --auto-compaction-retention in etcd", \
-	  "请为 etcd 设置 --auto-compaction-retention")
+	  "请为 etcd 设置 --auto-compaction-retention") \
+	X(OTHER_SERVER, "other_server", CRITICAL, \
+	  "at the address of %1 runs a server that is no member, such as a restored backup; it may be a second primary", \
+	  "%1 的地址上运行着一个不属于集群的服务器（例如还原的备份），它可能成为第二个主库", \
+	  "save what clients wrote there, stop it, run pg_haops leave --member %1, and then pg_haops join --replace there", \
+	  "保存客户端写入其中的数据并停止它，运行 pg_haops leave --member %1，再在该节点运行 pg_haops join --replace") \
+	X(NO_LOGINS, "no_logins", CRITICAL, "no client can log in to the leader %1, and that causes no failover", \
+	  "客户端无法登录主库 %1，且这不会触发故障切换", "fix the cause; if only %1 has it, run pg_haops switchover", \
+	  "请排除原因；如果问题只在 %1，可运行 pg_haops switchover")
 
 #endif

@@ -29,6 +29,7 @@
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/intervals.h"
 #include "replication/server/lagring.h"
+#include "settings/server/copy_watch.h"
 #include "settings/server/logins.h"
 #include "inspect/server/history/recorder.h"
 #include "runtime/server/shmem.h"
@@ -417,6 +418,7 @@ ha_worker_monitor_main(Datum arg)
 		MemoryContextReset(turn);
 		ha_lagring_take();
 		ha_logins_look();
+		ha_copy_watch();
 		ha_archive_look();
 		ha_recorder_maintain(any_watched_database());
 		if (may_read())
