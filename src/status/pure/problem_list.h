@@ -132,7 +132,7 @@
 	X(OTHER_SERVER, "other_server", CRITICAL, \
 	  "at the address of %1 runs a server that is no member, such as a restored backup; it may be a second primary", \
 	  "%1 的地址上运行着一个不属于集群的服务器（例如还原的备份），它可能成为第二个主库", \
-	  "save what clients wrote there, stop it, run pg_haops leave --member %1, and then pg_haops join --replace there", \
+	  "save what clients wrote there, stop it, run pg_haops leave --member %1, then pg_haops join --replace there", \
 	  "保存客户端写入其中的数据并停止它，运行 pg_haops leave --member %1，再在该节点运行 pg_haops join --replace") \
 	X(NO_LOGINS, "no_logins", CRITICAL, "no client can log in to the leader %1, and that causes no failover", \
 	  "客户端无法登录主库 %1，且这不会触发故障切换", "fix the cause; if only %1 has it, run pg_haops switchover", \
