@@ -321,7 +321,7 @@ look(Walk *walk, Plan *plan, const Limit *limit)
 			break;
 		case T_Sort:
 			add(walk, ha_explain_sort(plan, limit));
-			/* FALLTHROUGH */
+			__attribute__((fallthrough));
 		case T_IncrementalSort:
 		case T_IndexScan:
 			look_at_order(walk, plan, limit);
@@ -329,7 +329,7 @@ look(Walk *walk, Plan *plan, const Limit *limit)
 		case T_NestLoop:
 			if (rows_wanted(limit) == 0) /* else nobody knows how many loops it makes */
 				look_at_loop(walk, plan);
-			/* FALLTHROUGH */
+			__attribute__((fallthrough));
 		case T_HashJoin:
 			look_at_join(walk, (Join *) plan);
 			break;
