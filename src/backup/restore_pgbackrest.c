@@ -8,8 +8,23 @@
 #include "backup/restore.h"
 #include "common/clock.h"
 #include "common/files.h"
+#include "pgtools/conffile.h"
 
-/* Options that are meant for a member would leave databases out, or write to its directories. */
+/* Our own recovery follows. pgBackRest has commented out the member's lines with these names, and added its own. */
+static bool
+drop_recovery_settings(const HaRestore *restore, HaFault *fault)
+{
+	static const char *const names[] = {"restore_command", "recovery_target_timeline", NULL};
+	int count;
+
+	return ha_conffile_unset(ha_path("%s/" HA_RESTORE_AUTO_CONF, restore->data.text).text, names, &count, fault);
+}
+
+/*
+ * Options that are meant for a member would leave databases out, or write to its directories. From 2.55 on pgBackRest
+ * refuses a backup that the archive's highest timeline does not continue, unless it is to stay on the backup's own; and
+ * --type=none does not take that option.
+ */
 bool
 ha_pgbackrest_restore(HaRestore *restore, HaFault *fault)
 {
@@ -26,7 +41,8 @@ ha_pgbackrest_restore(HaRestore *restore, HaFault *fault)
 									 tablespaces.text,
 									 lock.text,
 									 spool.text,
-									 "--type=none",
+									 "--type=default",
+									 "--target-timeline=current",
 									 "--no-delta",
 									 "--log-level-file=off",
 									 "--reset-pg1-host",
@@ -51,5 +67,6 @@ ha_pgbackrest_restore(HaRestore *restore, HaFault *fault)
 	snprintf(backup.reason, sizeof(backup.reason), "%s", ok ? "" : fault->text);
 	(void) ha_backup_write_note(repository, &backup, &(HaFault){0});
 	restore->plan->damaged = ok ? NULL : restore->plan->backup;
-	return ok || ha_fault_lasting(fault, NULL, "backup %s is damaged: %s", backup.id, backup.reason);
+	return ok ? drop_recovery_settings(restore, fault) :
+				ha_fault_lasting(fault, NULL, "backup %s is damaged: %s", backup.id, backup.reason);
 }
