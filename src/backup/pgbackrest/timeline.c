@@ -132,6 +132,26 @@ holds_everything(const HaRepository *repository, const json_t *listing, const Ha
 	return ha_windows_end_of(line, known) != 0;
 }
 
+/* The end of the chain of timelines from `tli` up to `last`, each of which begins where the one before has ended. */
+static HaTli
+last_successor(const HaRepository *repository, const json_t *listing, HaTli tli, HaTli last)
+{
+	static HaLine line;
+	const json_t *name;
+	size_t i;
+
+	json_array_foreach(json_object_get(listing, "histories"), i, name)
+	{
+		HaTli next = (HaTli) strtoul(json_string_value(name), NULL, 16);
+
+		if (next > tli && next <= last && fetch_history(repository, listing, next, &(HaFault){0}) &&
+			ha_wal_folder_read_line(ha_repository_path(repository, "wal").text, next, &line) &&
+			holds_everything(repository, listing, &line, tli, UINT32_MAX))
+			tli = next;
+	}
+	return tli;
+}
+
 /* Returns 0 with a fault. */
 static HaTli
 infer_timeline(const HaRepository *repository, const json_t *listing, const json_t *note, HaFault *fault)
@@ -148,14 +168,16 @@ infer_timeline(const HaRepository *repository, const json_t *listing, const json
 	if (ha_wal_folder_read_line(ha_repository_path(repository, "wal").text, highest, &line) &&
 		holds_everything(repository, listing, &line, known, foreign))
 		return highest;
-	ha_fault(fault,
-			 ha_path("choose --timeline %u if a restored copy has archived timeline %u, or --timeline %u if the cluster"
-					 " failed over to it",
-					 (unsigned) known, (unsigned) highest, (unsigned) highest)
-				 .text,
-			 "the stanza \"%s\" has two histories: the cluster was last seen on timeline %u, and timeline %u does not"
-			 " begin where that one ends",
-			 repository->stanza.name, (unsigned) known, (unsigned) highest);
+	known = last_successor(repository, listing, known, highest - 1);
+	ha_fault(
+		fault,
+		ha_path("choose --timeline %u if a restored copy has archived timeline %u, or --timeline %u if the cluster"
+				" failed over to it",
+				(unsigned) known, (unsigned) highest, (unsigned) highest)
+			.text,
+		"the stanza \"%s\" has two histories: the cluster can be followed up to timeline %u, and timeline %u does not"
+		" begin where that one ends",
+		repository->stanza.name, (unsigned) known, (unsigned) highest);
 	return 0;
 }
 
@@ -165,11 +187,15 @@ ha_pgbackrest_choose_timeline(const HaRepository *repository, json_t *listing, H
 	json_t *note = ha_repository_note(repository, NOTE);
 	HaTli tli = repository->timeline != 0 ? repository->timeline : infer_timeline(repository, listing, note, fault);
 	bool exists = repository->timeline == 0 || tli == timeline_in(note, "timeline") || lists(listing, "segments", tli);
+	HaTli later;
 
 	json_decref(note);
 	if (!exists)
 		return ha_fault(fault, NULL, "the stanza \"%s\" has no WAL of timeline %u", repository->stanza.name,
 						(unsigned) tli);
+	if (repository->timeline != 0 && (later = last_successor(repository, listing, tli, UINT32_MAX)) != tli)
+		ha_repository_say(repository, "warning: timeline %u continues timeline %u, and may have later commits",
+						  (unsigned) later, (unsigned) tli);
 	return tli != 0 && provide_history(repository, listing, tli, fault) &&
 		json_object_set_new(listing, "timeline", json_integer(tli)) == 0;
 }

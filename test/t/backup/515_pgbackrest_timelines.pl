@@ -62,6 +62,14 @@ archive_all();
 $cluster->until_true(sub { -e sprintf('%s/wal/%08X.history', $backup->dir, $tli + 1) }, 'the history is noted');
 is($backup->ask_at('latest', $count), $backup->sql($count), 'the leader supplies the missing history file');
 
+# Without the notes, the advice must not stop at the timeline of the newest backup.
+$cluster->run_ok('pgbackrest', "--config=$dir/n2.conf", '--stanza=s', 'archive-push',
+	sprintf('%s/n2/pg_wal/%08X.history', $dir, $tli + 1));
+my @elsewhere = ('pg_haops', 'backups', '--dir', "$dir/other", @stanza);
+like(($cluster->run(@elsewhere))[2], qr/choose --timeline ${\($tli + 1)} if/, 'the advice follows a switchover');
+like(join(' ', $cluster->run(@elsewhere, '--timeline', $tli)), qr/timeline ${\($tli + 1)} continues timeline $tli/,
+	'and choosing an earlier timeline gives a warning');
+
 # Newer releases of pgBackRest report only the full backup when a file in one of its bundles is damaged.
 $backup->stop;
 my ($full) = grep { $_->{kind} eq 'full' } $backup->good;
