@@ -17,7 +17,9 @@
 #define HA_LOCAL_STATE "pg_haops/pgsql_tmp"	   /* no copy made by PostgreSQL's programs contains it */
 #define HA_LOCAL_KEY "key"
 #define HA_LOCAL_OWNER "owner" /* in a state directory that lies elsewhere: the data directory that it is for */
-#define HA_LOCAL_PRIVATE "haops_private.conf" /* beside postgresql.conf: what may hold a password */
+#define HA_LOCAL_COPIED_SLOT "pg_haops_copied" /* in the directory of a slot that follows the leader */
+#define HA_LOCAL_OWN_SLOT "pg_haops_own"	   /* in the directory of a slot that stays with this server, uncopied */
+#define HA_LOCAL_PRIVATE "haops_private.conf"  /* beside postgresql.conf: what may hold a password */
 #define HA_LOCAL_SERVER_CONF "server.conf"
 #define HA_LOCAL_PENDING_WAL "pending_wal" /* unarchived segments from before a rewind or clone (archived.h) */
 #define HA_LOCAL_NEEDS_CLONE \

@@ -136,10 +136,14 @@ ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const H
 		(!ha_login_uses_tls(key) || ha_settings_check_tls(local, fault));
 }
 
-/* Names the replication slots of an adopted standby. */
+/*
+ * Names the replication slots of an adopted standby, and marks them as its own, so that no copy of a slot of the leader
+ * replaces one. Those that Patroni has copied, or that pg_haops had, are to be replaced.
+ */
 static void
-ha_newcomer_tell_slots(const HaLocal *local)
+keep_adopted_slots(const HaLocal *local)
 {
+	bool of_patroni = ha_files_exists(ha_path("%s/patroni.dynamic.json", local->data).text);
 	glob_t found;
 
 	if (glob(ha_path("%s/pg_replslot/*", local->data).text, 0, NULL, &found) != 0)
@@ -148,9 +152,11 @@ ha_newcomer_tell_slots(const HaLocal *local)
 	{
 		const char *name = strrchr(found.gl_pathv[i], '/') + 1;
 
-		if (strncmp(name, "pg_haops", strlen("pg_haops")) != 0)
-			ha_command_say("its slot %s keeps WAL: if the old tool has left it, run pg_drop_replication_slot() here",
-						   name);
+		if (strncmp(name, "pg_haops", strlen("pg_haops")) == 0)
+			continue;
+		ha_command_say("its slot %s keeps WAL: if the old tool has left it, run pg_drop_replication_slot() here", name);
+		if (!of_patroni && !ha_files_exists(ha_path("%s/" HA_LOCAL_COPIED_SLOT, found.gl_pathv[i]).text))
+			(void) ha_files_write_line(found.gl_pathv[i], HA_LOCAL_OWN_SLOT, "");
 	}
 	globfree(&found);
 }
@@ -383,7 +389,7 @@ tell_kept(const HaJoin *join)
 {
 	char mode[HA_PGDATA_VALUE_SIZE];
 
-	ha_newcomer_tell_slots(&join->local);
+	keep_adopted_slots(&join->local);
 	if (join->does[0] == 't' && ha_local_setting_if_known(&join->local, "archive_mode", mode, &(HaFault){0}) &&
 		strcmp(mode, "off") == 0)
 		ha_command_say("the leader archives its WAL, and this server would not when it leads: set that up here");

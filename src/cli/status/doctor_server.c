@@ -53,7 +53,7 @@ static const struct
 	{"SELECT name FROM pg_settings WHERE name = 'default_transaction_read_only' AND reset_val = 'on'"
 	 " AND NOT pg_is_in_recovery()",
 	 "leads, but refuses the writes of clients, by", "turn it off, unless the cluster is meant to be read only"},
-	{IDLE_SLOTS_SQL, "keeps WAL, as all members do, for slots that nobody reads now:",
+	{IDLE_SLOTS_SQL, "keeps WAL for slots that nobody reads now:",
 	 "if one is left from repmgr, Patroni or a server that is gone: pg_drop_replication_slot() on the leader"},
 	{MISSING_SLOTS_SQL, "has slots in synchronized_standby_slots that do not exist:",
 	 "remove them from that setting: consumers of logical failover slots would wait for them forever"},

@@ -66,7 +66,7 @@ refuse_copy(void)
 			 errhint(
 				 "Name all nodes and target_session_attrs=read-write, or use a slot whose name begins with local_.")));
 	if (am_walsender)
-		ha_slot_record_note_own_consumer(NameStr(MyReplicationSlot->data.name));
+		ha_slot_record_mark_own(NameStr(MyReplicationSlot->data.name));
 	own.data = MyReplicationSlot->data;
 }
 

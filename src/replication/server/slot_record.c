@@ -11,6 +11,7 @@
 #include "catalog/pg_control.h"
 #include "common/clock.h"
 #include "common/files.h"
+#include "member/local.h"
 #include "replication/server/shmem.h"
 #include "status/pure/cluster_event.h"
 #include "postmaster/interrupt.h"
@@ -25,8 +26,8 @@
 #define LOCAL_PREFIX "local_" /* for a consumer that stays with one server, whoever leads */
 #define AGAIN_US (5000 * HA_US_PER_MS)
 #define MAPPINGS "pg_logical/mappings"
-#define MARK_PATH "pg_replslot/%s/pg_haops_copied"
-#define USED_PATH "pg_replslot/%s/pg_haops_used_on_standby"
+#define MARK_PATH "pg_replslot/%s/" HA_LOCAL_COPIED_SLOT
+#define OWN_PATH "pg_replslot/%s/" HA_LOCAL_OWN_SLOT
 #define SNAPSHOT_BYTES_MAX ((size_t) 64 * 1024 * 1024)
 
 bool
@@ -48,7 +49,7 @@ ha_slot_record_list(HaSlotEntry **entries)
 		ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
 		ReplicationSlotPersistentData *data = &(*entries)[count].data;
 
-		if (!slot->in_use || !ha_slot_record_copies(slot))
+		if (!slot->in_use || !ha_slot_record_copies(slot) || ha_slot_record_is_own(NameStr(slot->data.name)))
 			continue;
 		SpinLockAcquire(&slot->mutex);
 		memcpy(data, &slot->data, sizeof(*data));
@@ -111,16 +112,16 @@ ha_slot_record_mark(const HaSlotEntry *entry)
 }
 
 bool
-ha_slot_record_has_own_consumer(const char *name)
+ha_slot_record_is_own(const char *name)
 {
-	return ha_files_exists(psprintf(USED_PATH, name)) && !ha_slot_record_marked(name);
+	return ha_files_exists(psprintf(OWN_PATH, name));
 }
 
 void
-ha_slot_record_note_own_consumer(const char *name)
+ha_slot_record_mark_own(const char *name)
 {
-	if (!ha_slot_record_has_own_consumer(name))
-		(void) ha_files_write(psprintf(USED_PATH, name), "", 0, 0600);
+	if (!ha_slot_record_is_own(name))
+		(void) ha_files_write(psprintf(OWN_PATH, name), "", 0, 0600);
 }
 
 /* ---- The catalog rows that the copies need ---- */

@@ -64,10 +64,10 @@ extern bool ha_slot_record_marked(const char *name);
 extern void ha_slot_record_mark(const HaSlotEntry *entry);
 
 /*
- * A standby's own slot that has had a consumer never gives way to a copy with its name. One without may be what another
- * tool, such as Patroni, has copied.
+ * A slot that has had a consumer on a standby, or that an adopted standby had, stays with that server like one named
+ * local_*: it is neither copied nor replaced by a copy. Any other may be what a tool such as Patroni has copied.
  */
-extern bool ha_slot_record_has_own_consumer(const char *name);
-extern void ha_slot_record_note_own_consumer(const char *name);
+extern bool ha_slot_record_is_own(const char *name);
+extern void ha_slot_record_mark_own(const char *name);
 
 #endif

@@ -118,7 +118,7 @@ follow(const Change *change)
 {
 	if (change->wanted == NULL)
 		ReplicationSlotDrop(NameStr(change->own->data.name), true);
-	else if (change->own != NULL && ha_slot_record_has_own_consumer(NameStr(change->own->data.name)))
+	else if (ha_slot_record_is_own(NameStr(change->wanted->data.name)))
 		ereport(ERROR, (errmsg("this standby has a slot of its own with that name")));
 	else if (SlotIsLogical(change->wanted) && !EnableHotStandby && (HA_STANDBYS_DECODE || !ha_wal_level_decodes()))
 		ereport(ERROR, (errmsg("hot_standby is off here")));
@@ -201,8 +201,7 @@ must_go(const HaSlotEntry *own, const char *next, const char *end)
 	while (read_entry(&next, end, &change))
 	{
 		if (same_name(own, &wanted))
-			return copy ? own->data.database != wanted.data.database :
-						  !ha_slot_record_has_own_consumer(NameStr(own->data.name));
+			return !copy || own->data.database != wanted.data.database;
 	}
 	/* One that this server made as the leader, at the last moment: the next leader keeps no rows for it. */
 	return copy || (SlotIsLogical(own) && !HA_STANDBYS_DECODE && WalRcvStreaming());

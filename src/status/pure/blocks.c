@@ -126,9 +126,9 @@ static const Block table[] = {
 	{HA_BLOCK_LACKS_SLOT,
 	 "lacks_slot",
 	 {"it lacks a replication slot of the leader", "缺少主库上的某个复制槽"},
-	 {"pg_haops doctor names the slot: let its consumer catch up, or drop it; a copy needs room in "
+	 {"pg_haops events or doctor names the slot: let its consumer catch up, or drop it; a copy needs room in "
 	  "max_replication_slots, and the leader's max_slot_wal_keep_size",
-	  "pg_haops doctor 会给出槽名：让其消费者追上，或删除该槽；槽的副本需要 max_replication_slots "
+	  "pg_haops events 或 doctor 会给出槽名：让其消费者追上，或删除该槽；槽的副本需要 max_replication_slots "
 	  "有空位，且 max_slot_wal_keep_size 与主库相同"}},
 	{HA_BLOCK_HELD_UP,
 	 "held_up",
