@@ -556,6 +556,23 @@ make_member(Plan *plan, HaFault *fault)
 
 /* ---- After ---- */
 
+/* The first start takes a new timeline, and only restore_command can tell which numbers the archive has. */
+static void
+tell_unchecked_archive(const Plan *plan)
+{
+	const HaLocal *local = &plan->local;
+	char mode[HA_PGDATA_VALUE_SIZE];
+	char restore[HA_PGDATA_VALUE_SIZE];
+	HaFault ignored;
+
+	if (ha_pgdata_setting(local->programs, local->config, "archive_mode", mode, &ignored) && strcmp(mode, "off") != 0 &&
+		ha_pgdata_setting(local->programs, local->config, "restore_command", restore, &ignored) && restore[0] == '\0')
+		ha_command_say(
+			"without restore_command the archive could not be checked: if a restore test has left %08X.history "
+			"there, move the files of that timeline away, or archiving will stop",
+			(unsigned) ha_pgdata_tli_max(local->data, ha_pgdata_control_tli(&plan->control)) + 1);
+}
+
 static void
 tell_settings(const Plan *plan)
 {
@@ -565,6 +582,8 @@ tell_settings(const Plan *plan)
 	HaFault ignored;
 
 	ha_settings_tell_overridden(local, &plan->wishes, ha_command_teller());
+	if (!given.initdb)
+		tell_unchecked_archive(plan);
 	if (plan->slots_unlimited &&
 		ha_pgdata_setting_number(local->programs, local->config, "max_slot_wal_keep_size", &limit_mb, &ignored) &&
 		limit_mb >= 0)
@@ -621,6 +640,7 @@ ha_cmd_create(int argc, char **argv)
 			return HA_EXIT_OK;
 		}
 		ha_settings_tell_last_start(&plan.local, ha_command_teller());
+		tell_unchecked_archive(&plan);
 		return puts("nothing was found in the way; stop the server, and run this without --dry-run") < 0;
 	}
 	ha_command_say("\"%s\" is the first member of the cluster %s; its key is in \"%s\"", plan.member.name,

@@ -5,6 +5,7 @@
 
 #include "cluster/server/archived_timelines.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "access/xlog_internal.h"
@@ -15,6 +16,7 @@
 #include "runtime/server/intervals.h"
 #include "runtime/server/shmem.h"
 #include "settings/server/shown.h"
+#include "storage/ipc.h"
 
 #define FETCHED_PATH XLOGDIR "/xlogtemp.history" /* a start after a crash removes files with this prefix */
 #define FETCH_LIMIT_US (20 * 1000 * HA_US_PER_MS)
@@ -23,6 +25,13 @@
 
 static HaChild child;
 static HaTli asked_tli;
+
+static void
+stop_fetch(int code, Datum arg)
+{
+	if (ha_child_runs(&child))
+		ha_child_stop(&child, 0);
+}
 
 static void
 begin_fetch(const char *command, HaTli tli)
@@ -37,20 +46,27 @@ begin_fetch(const char *command, HaTli tli)
 									.errors = HA_CHILD_DEFAULT_FD,
 									.limit_us = FETCH_LIMIT_US,
 									.grace_us = HA_CHILD_GRACE_US,
+									.ends_group = true,
 									.parent_death_signal = SIGKILL};
 
 	TLHistoryFileName(name, tli);
 	ha_archived_expand(command, name, FETCHED_PATH, line);
 	(void) unlink(FETCHED_PATH);
+	if (asked_tli == 0)
+		before_shmem_exit(stop_fetch, 0);
 	asked_tli = tli;
 	(void) ha_child_spawn(&child, &options, ha_clock_now());
 }
 
-/* True if the archive has the file. */
+/* True if the archive has the file. A command with a pipe may succeed without it, and leave an empty one. */
 static bool
 end_fetch(void)
 {
-	if (unlink(FETCHED_PATH) != 0 || child.exit_code != 0)
+	struct stat file;
+	bool found = child.exit_code == 0 && stat(FETCHED_PATH, &file) == 0 && file.st_size > 0;
+
+	(void) unlink(FETCHED_PATH);
+	if (!found)
 		return false;
 	if (pg_atomic_read_u32(&ha_replication_shmem->archived_tli_last) != asked_tli - 1)
 		pg_atomic_write_u32(&ha_replication_shmem->archived_tli_first, asked_tli);

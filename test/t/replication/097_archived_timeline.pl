@@ -29,5 +29,13 @@ $cluster->until_streaming('n1', 'n2');
 $cluster->until_replayed('n2', 'n1');
 is($cluster->sql('n1', 'SELECT count(*) FROM t'), 0, 'the old leader follows');
 
+# Without restore_command, only the operator can look.
+my $plain = HaOps->plain(options => "archive_mode = on\narchive_command = 'true'");
+$plain->stop('n1');
+like(join(' ', $plain->run(qw(pg_haops create --cluster other --name n1 --data), $plain->data('n1'),
+	'--address', $plain->place('n1', 'port'), '--peer', $plain->place('n1', 'peer'))),
+	qr/archive could not be checked.*00000002.history/, 'create names the file that would be in the way');
+
+undef $plain;
 undef $cluster;
 done_testing();
