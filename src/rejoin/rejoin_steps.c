@@ -149,18 +149,20 @@ keep_lost_before_clone(HaRejoin *r, HaLost *lost)
 {
 	const HaHistory *own = &r->store.hard.history;
 	HaLsn fork = find_fork(own, &r->leader.config.history);
+	bool described; /* the history tells whose WAL this data has */
 	HaFault fault;
 
 	*lost = (HaLost){.commits = 0};
 	if (r->marked && r->marker.phase != HA_MARKER_ALTERED)
 		return true; /* the interrupted rewind or clone has done it */
-	if (fork == 0 || !ha_pgdata_control(r->local->programs, r->local->data, &r->control, &fault) ||
-		ha_pgdata_control_tli(&r->control) > ha_history_last(own)->tli) /* the history does not describe this data */
-		return r->order->commanded ||
-			ha_fault_lasting(r->fault, NULL, "its data may have commits that the leader lacks, and they can't be kept");
-	if (fork == UINT64_MAX)
-		return true;
-	*lost = ha_rejoin_count_lost(r, ha_history_last(own)->tli, fork);
+	described = fork != 0 && ha_pgdata_control(r->local->programs, r->local->data, &r->control, &fault) &&
+		ha_pgdata_control_tli(&r->control) <= ha_history_last(own)->tli;
+	if (described && fork != UINT64_MAX)
+		*lost = ha_rejoin_count_lost(r, ha_history_last(own)->tli, fork);
+	if ((!described || lost->commits < 0) && !r->order->commanded)
+		return ha_fault_lasting(
+			r->fault, NULL,
+			"it may have commits that the leader lacks, and no longer has their WAL: save them before you clone it");
 	lost->needed = true;
 	if (lost->commits == 0 || ha_lost_keep(lost, r->local->data, &fault))
 		return true;
@@ -336,6 +338,7 @@ end_failed_clone(HaRejoin *r)
 	if (r->order->commanded || ha_rejoin_has_auto_clones_left(r->local->state))
 		return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_START;
 	ha_fault_prefix(r->fault, "pg_haops.auto_clone has given up: ");
+	ha_files_remove(r->local->state, HA_LOCAL_REJOIN_FAILED); /* it promises another try */
 	return hold(r);
 }
 
@@ -351,6 +354,8 @@ ha_rejoin_clone(HaRejoin *r)
 	}
 	if (!keep_lost_before_clone(r, &lost))
 	{
+		if (!r->fault->lasting) /* it goes on when there is room */
+			return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_START;
 		use_up_auto_clones(r, AUTO_CLONES_MAX);
 		return hold(r);
 	}

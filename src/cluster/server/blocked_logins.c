@@ -17,6 +17,7 @@
 
 #define LASTING_MS 10000
 #define LASTING_US (LASTING_MS * HA_US_PER_MS)
+#define PILED_UP 3 /* one login that waits in its own database says nothing of the others */
 #define FORGOTTEN_US (120 * 1000 * HA_US_PER_MS)
 
 /* ---- In backends ---- */
@@ -85,9 +86,13 @@ pid_of_waiting_login(int number)
 {
 	volatile PGPROC *proc = &ProcGlobal->allProcs[number];
 	int pid = proc->procLatch.owner_pid;
+	uint32 event = proc->wait_event_info;
 
+	/* CREATE DATABASE holds such a lock on its template, and DROP DATABASE on its target. */
+	if (event == (PG_WAIT_LOCK | LOCKTAG_OBJECT))
+		return 0;
 	return pid != (int) pg_atomic_read_u32(&ha_cluster_shmem->logged_in_pid[number]) &&
-			(proc->wait_event_info & 0xFF000000) != PG_WAIT_CLIENT ?
+			(event & 0xFF000000) != PG_WAIT_CLIENT ?
 		pid :
 		0;
 }
@@ -97,6 +102,7 @@ static bool
 has_hanging_login(HaUs now_us)
 {
 	static WaitingLogin *waiting = NULL;
+	int in_databases = 0;
 	bool hangs = false;
 
 	if (waiting == NULL)
@@ -107,9 +113,14 @@ has_hanging_login(HaUs now_us)
 
 		if (pid != waiting[i].pid)
 			waiting[i] = (WaitingLogin){pid, now_us};
-		hangs = hangs || (pid != 0 && now_us - waiting[i].since_us >= LASTING_US);
+		if (pid == 0 || now_us - waiting[i].since_us < LASTING_US)
+			continue;
+		if (OidIsValid(ProcGlobal->allProcs[i].databaseId))
+			in_databases++;
+		else
+			hangs = true;
 	}
-	return hangs;
+	return hangs || in_databases >= PILED_UP;
 }
 
 uint32_t

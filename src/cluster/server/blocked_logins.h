@@ -2,7 +2,8 @@
  * blocked_logins.h: notices that no client gets into this server, although the server itself is sound.
  *
  * HA_BLOCK_LOGINS_HANG: a login has waited for ten seconds for something other than its client, such as a lock on a
- * catalog or an LDAP server, and no client has been admitted meanwhile.
+ * catalog or an LDAP server, and no client has been admitted meanwhile. If the cause lies in one database, it takes
+ * three such logins.
  *
  * HA_BLOCK_LOGINS_REJECTED: pg_hba.conf has rejected a client, none has been admitted for ten seconds since, and a test
  * login shows that the rules reject every client that is known (settings/server/logins.h), or even the members. So one

@@ -152,19 +152,22 @@ const HaSummary *
 ha_readiness_least_loss(const HaStatus *status, HaSet heard)
 {
 	const HaSummary *best = NULL;
+	bool any_unhindered = false;
 
 	for (const HaSummary *member = status->summary; member < status->summary + status->summary_count; member++)
 	{
 		if (!ha_set_has(heard & ha_config_data_voters(&status->config), member->id))
 			continue;
-		if (member->missing_bytes == 0 && (member->blocks == 0 || member->id == status->config.leader))
+		if (member->missing_bytes == 0 && member->id == status->config.leader)
 			return NULL;
+		any_unhindered = any_unhindered || (member->missing_bytes == 0 && member->blocks == 0);
 		if (best == NULL || ha_position_compare(member->position, best->position) > 0)
 			best = member;
 	}
 	if (status->leader != 0 || best == NULL)
 		return NULL;
-	return best->missing_bytes != 0 || (best->blocks & HA_BLOCK_LEFT_EARLY) != 0 ? best : NULL;
+	/* A member with less WAL does not get far enough in an election to learn that it has left early, too. */
+	return (best->missing_bytes != 0 && !any_unhindered) || (best->blocks & HA_BLOCK_LEFT_EARLY) != 0 ? best : NULL;
 }
 
 /* One that is never synchronous is mostly far away, so it is the second choice among equals. */

@@ -51,6 +51,14 @@ for my $lines ('local all shop,retired reject', "local all all reject\nhost all 
 	ok($cluster->until_true(sub { status() !~ /^n1: its pg_hba/m }, 'it is over'), 'until a client is admitted');
 }
 
+# A rename locks the database as a copy of a template does.
+$admin->do("CREATE DATABASE busy");
+$admin->do('BEGIN; ALTER DATABASE busy RENAME TO other');
+$cluster->spawn('visitor', login('postgres'), '-d', 'busy') for 1 .. 3;
+$cluster->pass_time(13);
+unlike(status(), qr/logins hang/, 'logins that wait for one locked database are no problem');
+$admin->do('ROLLBACK');
+
 $admin->do('BEGIN; LOCK pg_authid');
 $cluster->spawn('client', login('shop'));
 ok(until_status(qr/^n1: new logins hang/m), 'status reports logins that hang');

@@ -22,10 +22,10 @@ ok($cluster->until_logged($standby, qr/tried again in 2 s/), 'a clone is tried a
 
 mkdir $cluster->state_file($standby, 'rejoin_failed.new') or die $!;
 ok($cluster->until_logged($standby, qr/tried again in 8 s/), 'the pause grows, even without its file');
-ok($cluster->until_true(sub { status() =~ /auto_clone has given up.*No space left/ }, 'it gives up'),
-	'status says that it has given up, and why');
+$cluster->until_logged($standby, qr/auto_clone has given up/);
 $cluster->replace_program('pg_basebackup');
 $cluster->pass_time(20);
+like(status(), qr/auto_clone has given up.*No space left/, 'status says that it has given up, and why');
 is(scalar(() = $cluster->log_of($standby) =~ /cloning from $leader/g), 5, 'there were five tries');
 $cluster->run_ok('pg_haops', 'reinit', $standby, '--data', $cluster->data($leader));
 $cluster->until_streaming($standby, $leader);

@@ -201,6 +201,12 @@ test_no_leader(void **state)
 	status.config.paused = true;
 	assert_string_equal(diagnose(), "no_leader paused_without_leader");
 	status.config.paused = false;
+	status.summary[2].position.lsn++;
+	status.summary[2].blocks = HA_BLOCK_LEFT_EARLY;
+	assert_non_null(strstr(diagnose(), "failover_blocked"));
+	assert_int_equal(english.force_member, 3);
+	status.summary[2].position.lsn--;
+	status.summary[2].blocks = 0;
 	status.summary[1].missing_bytes = status.summary[2].missing_bytes = 50;
 	assert_string_equal(diagnose(), "no_leader failover_blocked");
 	assert_true(english.force_member == 2 && english.force_loss_bytes == 50);
