@@ -97,28 +97,68 @@ word_length(const char *at)
 }
 
 static bool
+is_keyword(const char *at, size_t length, const char *keyword)
+{
+	size_t same = 0;
+
+	while (same < length && (at[same] | 0x20) == keyword[same])
+		same++;
+	return same == length && keyword[same] == '\0';
+}
+
+static bool
 is_query(const char *at)
 {
 	static const char *const keyword[] = {"select", "insert", "update", "delete", "merge", "with", "values", "table"};
 
 	for (size_t skip = 1; skip > 0; at += skip)
 		skip = strspn(at, SPACE "(") + comment_length(at);
-	for (size_t k = 0; k < sizeof(keyword) / sizeof(keyword[0]); k++)
+	for (size_t k = 0; *at != '\0' && k < sizeof(keyword) / sizeof(keyword[0]); k++)
 	{
-		size_t same = 0;
-
-		while (keyword[k][same] != '\0' && (at[same] | 0x20) == keyword[k][same])
-			same++;
-		if (keyword[k][same] == '\0')
+		if (is_keyword(at, word_length(at), keyword[k]))
 			return true;
 	}
 	return false;
+}
+
+/* What the tokens so far say about the next one. */
+typedef enum Place
+{
+	AT_START, /* of a statement */
+	IN_OTHER,
+	AT_ORDINAL, /* after BY, or after an ordinal and a comma */
+	AFTER_ORDINAL,
+	IN_DEFINITION, /* CREATE or ALTER, which may have a SET clause */
+	IN_SET,
+	IN_VALUE /* of a setting: there a word or a quoted name is a constant, too */
+} Place;
+
+static Place
+place_after(Place place, const char *at, size_t length)
+{
+	if (*at == ';')
+		return AT_START;
+	if (place == AT_START && (is_keyword(at, length, "alter") || is_keyword(at, length, "create")))
+		return IN_DEFINITION;
+	if ((place == AT_START || place == IN_DEFINITION) && is_keyword(at, length, "set"))
+		return IN_SET;
+	if (place == IN_SET && (*at == '=' || is_keyword(at, length, "to")))
+		return IN_VALUE;
+	if (place >= IN_DEFINITION)
+		return place;
+	if (is_keyword(at, length, "by") || (place == AFTER_ORDINAL && *at == ','))
+		return AT_ORDINAL;
+	if (place == AFTER_ORDINAL && (is_keyword(at, length, "asc") || is_keyword(at, length, "desc")))
+		return place;
+	return place == AT_ORDINAL && is_digit(*at) && length <= 2 ? AFTER_ORDINAL : IN_OTHER;
 }
 
 void
 ha_redact(const char *sql, bool normalized, char *result, size_t size)
 {
 	bool query = normalized && is_query(sql);
+	Place place = AT_START;
+	bool masked = false; /* the value of this setting has its "?" */
 	size_t used = 0;
 
 	while (*sql != '\0' && used + 1 < size)
@@ -126,13 +166,20 @@ ha_redact(const char *sql, bool normalized, char *result, size_t size)
 		size_t comment = comment_length(sql);
 		size_t string = string_length(sql) + dollar_string_length(sql);
 		size_t length = comment + string > 0 ? comment + string : word_length(sql);
+		bool blank = comment > 0 || strchr(SPACE, *sql) != NULL;
+		bool value = place == IN_VALUE && *sql != ';';
 
-		if (string > 0 || (is_digit(*sql) && !query))
-			result[used++] = '?';
-		else if (!query && (comment > 0 || strchr(SPACE, *sql) != NULL))
+		place = blank ? place : place_after(place, sql, length);
+		masked = masked && value;
+		if (masked || (blank && !query))
 		{
-			if (used > 0 && result[used - 1] != ' ')
+			if (!masked && used > 0 && result[used - 1] != ' ')
 				result[used++] = ' ';
+		}
+		else if (value || string > 0 || (is_digit(*sql) && !(query && place == AFTER_ORDINAL)))
+		{
+			result[used++] = '?';
+			masked = value;
 		}
 		else
 		{

@@ -9,8 +9,10 @@
 #include "common/pure/types.h"
 
 /*
- * Strings and numbers become "?", and comments are dropped. A `normalized` text comes from pg_stat_statements: if it
- * is a query, its comments and remaining numbers stay. The result is cut to size - 1 bytes, perhaps within a character.
+ * Strings, numbers and the values of settings become "?", and comments are dropped. A `normalized` text comes from
+ * pg_stat_statements: if it is a query, its comments stay, and the column numbers of ORDER BY and GROUP BY. Other
+ * numbers do not: that module leaves them in SELECT INTO, and in a query that has outlived its entry. The result is cut
+ * to size - 1 bytes, perhaps within a character.
  */
 extern void ha_redact(const char *sql, bool normalized, char *result, size_t size);
 

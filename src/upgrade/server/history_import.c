@@ -75,7 +75,10 @@ add_row(Import *import, HeapTuple tuple)
 	{
 		char *label = SPI_getvalue(tuple, SPI_tuptable->tupdesc, column++);
 
-		row.label[i] = label != NULL ? ha_encoding_name_to_utf8(label, MyDatabaseId) : NULL;
+		if (label != NULL && import->block.kind == HA_ACTIVITY_TEXTS)
+			row.label[i] = ha_recorder_query(label, MyDatabaseId, HA_TEXT_FROM_STATEMENTS);
+		else
+			row.label[i] = label != NULL ? ha_encoding_name_to_utf8(label, MyDatabaseId) : NULL;
 	}
 	for (int i = 0; layout->combine[i] != '\0'; i++)
 		row.value[i] = number_at(tuple, column++);
