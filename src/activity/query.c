@@ -39,6 +39,23 @@ add_block(const HaActivityQuery *query, const HaActivityBlock *block, HaActivity
 	return ha_activity_block_decode(block, &filter, result->table);
 }
 
+/* Labels can keep a table large, so the next fold waits until it has grown by as much again. */
+static bool
+fold_if_large(HaActivityResult *result)
+{
+	HaActivityKind kind = ha_activity_table_kind(result->table);
+
+	if ((kind != HA_ACTIVITY_STATEMENTS && kind != HA_ACTIVITY_SESSIONS) ||
+		ha_activity_table_count(result->table) < 2 * MAX(result->folded_count, HA_ACTIVITY_ROWS_KEPT))
+		return true;
+	if (!ha_activity_table_fold(result->table,
+								kind == HA_ACTIVITY_STATEMENTS ? HA_STATEMENT_TOTAL_NS : HA_SESSION_SECONDS,
+								HA_ACTIVITY_ROWS_KEPT))
+		return false;
+	result->folded_count = ha_activity_table_count(result->table);
+	return true;
+}
+
 static bool
 add_segment(const HaActivityQuery *query, const HaActivitySegment *segment, HaActivityResult *result, HaFault *fault)
 {
@@ -51,7 +68,7 @@ add_segment(const HaActivityQuery *query, const HaActivitySegment *segment, HaAc
 		return ha_fault(fault, NULL, "could not read file \"%s\": %m",
 						ha_activity_segment_path(query->directory, segment).text);
 	for (size_t offset = 0; ok && ha_activity_block_next(data, size, &offset, &block);)
-		ok = add_block(query, &block, result);
+		ok = add_block(query, &block, result) && (query->step_ms > 0 || fold_if_large(result));
 	free(data);
 	if (!ok)
 		return ha_fault(fault, "Choose a shorter period", "the history of this period has too many different rows");
@@ -100,6 +117,8 @@ ha_activity_text(const HaActivityTable *texts, int64_t id)
 	uint32_t count = ha_activity_table_count(texts);
 	uint32_t low = 0;
 
+	if (id == 0)
+		return "(other statements)";
 	for (uint32_t high = count; low < high;)
 	{
 		uint32_t middle = (low + high) / 2;

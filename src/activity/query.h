@@ -33,10 +33,15 @@ typedef struct HaActivityResult
 	HaActivityTable *table; /* the caller frees it */
 	int64_t since_ms;		/* of the intervals that were counted; 0 = none */
 	int64_t until_ms;
-	int64_t longest_ms; /* the longest of them: a smaller step_ms leaves holes */
+	int64_t longest_ms;	   /* the longest of them: a smaller step_ms leaves holes */
+	uint32_t folded_count; /* rows after the last fold; 0 = there was none */
 } HaActivityResult;
 
-/* A missing directory is an empty history, and damaged blocks are gaps. */
+/*
+ * A missing directory is an empty history, and damaged blocks are gaps. With twice HA_ACTIVITY_ROWS_KEPT different
+ * statements, the cheaper ones are added up under the id 0, so that the sums stay right.
+ */
+#define HA_ACTIVITY_ROWS_KEPT 20000U
 extern bool ha_activity_query(const HaActivityQuery *query, HaActivityResult *result, HaFault *fault);
 
 /* The texts for a result of statements or sessions; the caller frees them. NULL with a fault. */

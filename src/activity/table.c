@@ -254,3 +254,24 @@ ha_activity_table_sort(HaActivityTable *table, int value)
 	if (table->entries.count > 1)
 		qsort_r(table->entries.element, table->entries.count, sizeof(HaActivityEntry), compare, &value);
 }
+
+bool
+ha_activity_table_fold(HaActivityTable *table, int value, uint32_t count)
+{
+	Set old;
+	bool ok = true;
+
+	ha_activity_table_sort(table, value);
+	old = table->entries;
+	table->entries = (Set){0};
+	for (uint32_t i = 0; ok && i < old.count; i++)
+	{
+		HaActivityEntry *entry = (HaActivityEntry *) old.element + i;
+
+		entry->id = i < count ? entry->id : 0;
+		ok = ha_activity_table_add_entry(table, entry);
+	}
+	free(old.element);
+	free(old.slot);
+	return ok;
+}

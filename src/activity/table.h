@@ -27,6 +27,9 @@ extern HaActivityRow ha_activity_table_row(const HaActivityTable *table, uint32_
 #define HA_ACTIVITY_BY_ID (-1)
 extern void ha_activity_table_sort(HaActivityTable *table, int value);
 
+/* Keeps the `count` rows with the greatest `value`. The others are added up by their labels, under the id 0. */
+extern bool ha_activity_table_fold(HaActivityTable *table, int value, uint32_t count);
+
 /* ---- For block.c: labels by number, so that a block's strings are looked up only once ---- */
 
 typedef struct HaActivityEntry

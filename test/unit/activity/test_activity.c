@@ -156,6 +156,24 @@ the_oldest_goes_first(void **state)
 }
 
 static void
+the_cheapest_rows_are_folded(void **state)
+{
+	HaActivityTable *table = ha_activity_table_new(HA_ACTIVITY_STATEMENTS);
+
+	(void) state;
+	for (int64_t id = 1; id <= 100; id++)
+		assert_true(ha_activity_table_add(table, &(HaActivityRow){.id = id, .label = {"n1"}, .value = {1, id}}));
+	assert_true(ha_activity_table_fold(table, HA_STATEMENT_TOTAL_NS, 10));
+	assert_true(ha_activity_table_add(table, &(HaActivityRow){.id = 91, .label = {"n1"}, .value = {1, 1}}));
+	ha_activity_table_sort(table, HA_ACTIVITY_BY_ID);
+	assert_int_equal(ha_activity_table_count(table), 11);
+	assert_int_equal(ha_activity_table_row(table, 0).value[HA_STATEMENT_CALLS], 90);
+	assert_int_equal(ha_activity_table_row(table, 0).value[HA_STATEMENT_TOTAL_NS], 90 * 91 / 2);
+	assert_int_equal(ha_activity_table_row(table, 1).value[HA_STATEMENT_TOTAL_NS], 92);
+	ha_activity_table_free(table);
+}
+
+static void
 a_clone_fills_in_what_is_missing(void **state)
 {
 	HaPath own = directory;
@@ -176,7 +194,9 @@ constants_are_removed(void **state)
 {
 	static const char *const sample[][2] = {
 		{"ALTER ROLE b2 PASSWORD 'it''s'", "ALTER ROLE b2 PASSWORD ?"},
-		{"/* /* 'x */ pw */ SET\n\ta = 1.5e3 -- pw\r, $2", "SET a = ? , $2"},
+		{"/* /* 'x */ pw */ SET\n\ta = 1.5e3 -- pw\r, $2", "SET a = ?"},
+		{"SET app.token TO \"pw\", pw; UPDATE t SET a = b", "SET app.token TO ?; UPDATE t SET a = b"},
+		{"ALTER ROLE r SET a.b=pw", "ALTER ROLE r SET a.b=?"},
 		{"DO $a$ $$ pw $$ $a$; TABLE a$b$c", "DO ?; TABLE a$b$c"},
 		{"SELECT \"it's\", 'cut off", "SELECT \"it's\", ?"},
 		{"SELECT E'a\\' pw', 1", "SELECT E?"},
@@ -191,6 +211,8 @@ constants_are_removed(void **state)
 	}
 	ha_redact("/* tag */ (select 'pw' ORDER BY 1) LIMIT $1", true, text, sizeof(text));
 	assert_string_equal(text, "/* tag */ (select ? ORDER BY 1) LIMIT $");
+	ha_redact("SELECT 4000 INTO t ORDER BY 1 DESC, 2", true, text, sizeof(text));
+	assert_string_equal(text, "SELECT ? INTO t ORDER BY 1 DESC, 2");
 }
 
 int
@@ -201,6 +223,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(damage_costs_only_its_block, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(thinning_keeps_sums_and_gaps, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(the_oldest_goes_first, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(the_cheapest_rows_are_folded, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_clone_fills_in_what_is_missing, set_up, tear_down),
 		cmocka_unit_test(constants_are_removed),
 	};

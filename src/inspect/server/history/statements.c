@@ -5,6 +5,8 @@
  */
 #include "runtime/server/compat.h"
 
+#include <sys/stat.h>
+
 #include "access/xact.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
@@ -41,6 +43,8 @@ enum
 };
 
 #define COSTLY_NS 1000000000 /* in one interval */
+#define TEXTS_FILE PG_STAT_TMP_DIR "/pgss_query_texts.stat"
+#define TEXTS_BYTES_MAX (32 * 1024 * 1024)
 
 typedef struct Key
 {
@@ -212,6 +216,18 @@ record_text(const Key *key, const Datum *column, Sample *sample)
 	pfree(query);
 }
 
+/*
+ * For any text the library loads all of them, and new statements wait meanwhile. Beyond the limit, a statement has the
+ * text that a sample of sessions has seen, which is likelier the more time it takes.
+ */
+static bool
+are_texts_affordable(void)
+{
+	struct stat file;
+
+	return stat(TEXTS_FILE, &file) == 0 && file.st_size <= TEXTS_BYTES_MAX;
+}
+
 /* Has this column of pg_stat_statements_info changed? */
 static bool
 info_changed(AttrNumber column, int64 *last)
@@ -254,6 +270,6 @@ ha_recorder_statements(int64 elapsed_ms)
 		if (entry->sample != sample_number)
 			(void) hash_search(counters, &entry->key, HASH_REMOVE, NULL);
 	}
-	if (sample.lacks_text) /* reading texts is much slower */
+	if (sample.lacks_text && are_texts_affordable())
 		each_entry(true, record_text, &sample);
 }
