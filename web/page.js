@@ -166,7 +166,7 @@ async function turn() {
 		refreshPeriods();
 		const old = Date.now() - askedPast > 10e3,
 			[answer, history] = await Promise.all([ask('now.json'), old ? ask('history.json') : null]);
-		if (history && history.tps) {
+		if (history && history.lag_ms) {
 			past = history;
 			askedPast = Date.now();
 		}

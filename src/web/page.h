@@ -15,6 +15,20 @@
 #define HA_PAGE_LOSSES 60
 
 /* All zero at first. The caller reads the board into it. */
+/* The present load. */
+enum
+{
+	HA_PAGE_TPS,
+	HA_PAGE_CONNECTIONS,
+	HA_PAGE_RUNNING, /* active sessions, by what they wait for */
+	HA_PAGE_STANDBY,
+	HA_PAGE_IO,
+	HA_PAGE_LOCK,
+	HA_PAGE_OTHER,
+	HA_PAGE_LAG_MS,
+	HA_PAGE_FIGURES
+};
+
 typedef struct HaPage
 {
 	HaSnapshot snapshot;
@@ -31,10 +45,10 @@ typedef struct HaPage
 	HaUs heard_since_us[HA_ID_MAX + 1]; /* or not heard */
 	HaUs load_us;						/* of the sample whose count of transactions follows */
 	double transactions;
-	double load[HA_TREND_SERIES];
-	double calm[HA_TREND_SERIES];		/* the same, over some seconds: a figure that jumps can't be read */
+	double load[HA_PAGE_FIGURES];
+	double calm[HA_PAGE_FIGURES];		/* the same, over some seconds: a figure that jumps can't be read */
 	int64_t loss_bytes[HA_PAGE_LOSSES]; /* what a failover would have lost, in each second of the last minute */
-	HaTrend trend;
+	HaTrend lag;						/* in milliseconds */
 } HaPage;
 
 /* About once a second, with the snapshot and the samples of load and lag. */

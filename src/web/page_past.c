@@ -203,12 +203,12 @@ presence(const HaPage *page, const HaClusterVerdict *verdict, const HaMember *me
 }
 
 static json_t *
-column(const HaPage *page, HaTrendSeries series)
+lag_peaks(const HaPage *page)
 {
 	json_t *list = json_array();
 
-	for (uint32_t i = 0; i < page->trend.count; i++)
-		json_array_append_new(list, ha_page_number(ha_trend_value(&page->trend, i, series)));
+	for (uint32_t i = 0; i < page->lag.count; i++)
+		json_array_append_new(list, ha_page_number(page->lag.peak[i]));
 	return list;
 }
 
@@ -221,11 +221,7 @@ ha_page_history(const HaPage *page, int64_t wall_us)
 
 	for (uint32_t i = 0; i < config->member_count; i++)
 		json_object_set_new(states, config->member[i].name, presence(page, &verdict, &config->member[i], wall_us));
-	return json_pack("{si sI sI so so so so so s{so so so so so}}", "schema", 1, "from",
-					 (json_int_t) page->trend.from_s, "step", (json_int_t) page->trend.step_s, "leaders",
-					 leaders(page, &verdict, wall_us), "states", states, "tps", column(page, HA_TREND_TPS),
-					 "connections", column(page, HA_TREND_CONNECTIONS), "lag_ms", column(page, HA_TREND_LAG_MS),
-					 "sessions", "running", column(page, HA_TREND_RUNNING), "standby", column(page, HA_TREND_STANDBY),
-					 "io", column(page, HA_TREND_IO), "lock", column(page, HA_TREND_LOCK), "other",
-					 column(page, HA_TREND_OTHER));
+	return json_pack("{si sI sI so so so}", "schema", 1, "from", (json_int_t) page->lag.from_s, "step",
+					 (json_int_t) page->lag.step_s, "leaders", leaders(page, &verdict, wall_us), "states", states,
+					 "lag_ms", lag_peaks(page));
 }

@@ -149,16 +149,16 @@ remember_load(HaPage *page)
 	bool known = next(&rows);
 	double transactions = known ? number(&rows, "transactions") : -1;
 
-	for (int series = HA_TREND_CONNECTIONS; series <= HA_TREND_OTHER; series++)
-		page->load[series] = known ? number(&rows, name[series]) : -1;
+	for (int figure = HA_PAGE_CONNECTIONS; figure <= HA_PAGE_OTHER; figure++)
+		page->load[figure] = known ? number(&rows, name[figure]) : -1;
 	if (!known || page->load_us == 0)
-		page->load[HA_TREND_TPS] = -1;
+		page->load[HA_PAGE_TPS] = -1;
 	else if (taken_us > page->load_us)
-		page->load[HA_TREND_TPS] = (transactions - page->transactions) * 1e6 / (double) (taken_us - page->load_us);
-	page->load[HA_TREND_LAG_MS] = ha_page_lag_ms(page, NULL);
+		page->load[HA_PAGE_TPS] = (transactions - page->transactions) * 1e6 / (double) (taken_us - page->load_us);
+	page->load[HA_PAGE_LAG_MS] = ha_page_lag_ms(page, NULL);
 	page->load_us = known ? taken_us : 0;
 	page->transactions = transactions;
-	for (int i = 0; i < HA_TREND_SERIES; i++)
+	for (int i = 0; i < HA_PAGE_FIGURES; i++)
 		page->calm[i] = page->calm[i] < 0.05 || page->load[i] < 0 ? page->load[i] :
 																	0.8 * page->calm[i] + 0.2 * page->load[i];
 }
@@ -174,7 +174,7 @@ ha_page_remember(HaPage *page, int64_t wall_us)
 	if (page->began_us == 0)
 		page->began_us = page->snapshot.now_us;
 	remember_load(page);
-	ha_trend_add(&page->trend, now_s, page->load);
+	ha_trend_add(&page->lag, now_s, page->load[HA_PAGE_LAG_MS]);
 	*loss_bytes = 0;
 	if (!ha_snapshot_is_fresh(&page->snapshot) || !status->has_config)
 		return;
@@ -314,14 +314,14 @@ load_now(const HaPage *page)
 	Rows rows = {.page = page, .id = HA_SAMPLE_LOAD};
 	const double *load = page->calm;
 
-	if (!next(&rows) || load[HA_TREND_CONNECTIONS] < 0)
+	if (!next(&rows) || load[HA_PAGE_CONNECTIONS] < 0)
 		return json_null();
-	return json_pack("{so so s[oo] s{so so so so so}}", "tps", ha_page_number(load[HA_TREND_TPS]), "lag_ms",
-					 ha_page_number(page->load[HA_TREND_LAG_MS]), "connections",
-					 ha_page_number(page->load[HA_TREND_CONNECTIONS]), ha_page_number(number(&rows, "limit")),
-					 "sessions", "running", ha_page_number(load[HA_TREND_RUNNING]), "standby",
-					 ha_page_number(load[HA_TREND_STANDBY]), "io", ha_page_number(load[HA_TREND_IO]), "lock",
-					 ha_page_number(load[HA_TREND_LOCK]), "other", ha_page_number(load[HA_TREND_OTHER]));
+	return json_pack("{so so s[oo] s{so so so so so}}", "tps", ha_page_number(load[HA_PAGE_TPS]), "lag_ms",
+					 ha_page_number(page->load[HA_PAGE_LAG_MS]), "connections",
+					 ha_page_number(page->load[HA_PAGE_CONNECTIONS]), ha_page_number(number(&rows, "limit")),
+					 "sessions", "running", ha_page_number(load[HA_PAGE_RUNNING]), "standby",
+					 ha_page_number(load[HA_PAGE_STANDBY]), "io", ha_page_number(load[HA_PAGE_IO]), "lock",
+					 ha_page_number(load[HA_PAGE_LOCK]), "other", ha_page_number(load[HA_PAGE_OTHER]));
 }
 
 void

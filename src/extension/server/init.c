@@ -126,6 +126,7 @@ _PG_init(void)
 	ha_web_define();
 	ha_relay_define();
 	MarkGUCPrefixReserved("pg_haops");
+	ha_sampler_load_callback = ha_recorder_load;
 	ha_sampler_history_callback = ha_recorder_turn;
 	ha_gate_lease_callback = ha_web_board_lease;
 	ha_workers_callbacks = (HaWorkerCallbacks){ha_sessions_enlist_worker, ha_fence_keeps_records};

@@ -25,7 +25,6 @@
 #define SETTING_BYTES(name) \
 	UNTYPED("pg_settings_" name "_bytes", "pg_size_bytes(current_setting('" name "'))", "The setting.")
 
-#define ACTIVE(condition) "count(*) FILTER (WHERE state = 'active' AND " condition ")"
 #define WAL_END "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END"
 
 /* The $1 with the greatest `weight`; the rest is summed up as "other", in no schema. */
@@ -38,18 +37,11 @@
 	" LEFT JOIN pg_class c ON c.oid = " relation " LEFT JOIN pg_namespace n ON n.oid = c.relnamespace"
 
 const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
+/* The recorder of the history has these figures (web/server/worker_sampler.h). */
 [HA_SAMPLE_LOAD] = {"load", 1, COLUMNS(
-	PAGE("transactions",
-		 "(SELECT sum(pg_stat_get_db_xact_commit(oid) + pg_stat_get_db_xact_rollback(oid)) FROM pg_database)"),
-	PAGE("connections", "count(*)"),
-	PAGE("limit", "current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int"
-		 " - coalesce(current_setting('reserved_connections', true), '0')::int"),
-	PAGE("running", ACTIVE("wait_event IS NULL")),
-	PAGE("standby", ACTIVE("wait_event = 'SyncRep'")),
-	PAGE("io", ACTIVE("wait_event_type = 'IO'")),
-	PAGE("lock", ACTIVE("wait_event_type = 'Lock'")),
-	PAGE("other", ACTIVE("wait_event_type NOT IN ('IO', 'Lock') AND wait_event <> 'SyncRep'"))),
-	"pg_stat_get_activity(NULL) WHERE backend_type = 'client backend'", NULL},
+	PAGE("transactions", NULL), PAGE("connections", NULL), PAGE("running", NULL), PAGE("standby", NULL),
+	PAGE("io", NULL), PAGE("lock", NULL), PAGE("other", NULL), PAGE("limit", NULL)),
+	NULL, NULL},
 
 [HA_SAMPLE_VERSION] = {"version", 30, COLUMNS(
 	LABEL("version", "version()"),

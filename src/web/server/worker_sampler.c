@@ -40,6 +40,7 @@ typedef struct Sample
 	int failures;
 } Sample;
 
+void (*ha_sampler_load_callback)(HaSheet *sheet);
 int (*ha_sampler_history_callback)(void);
 
 static Sample samples[HA_SAMPLE_COUNT];
@@ -73,7 +74,9 @@ take(HaSampleId id)
 	bool warm = sample->plan != NULL || ha_sampling[id].period_s >= 60; /* else it has to fill the caches */
 
 	running = id;
-	if (id == HA_SAMPLE_WATCHED)
+	if (id == HA_SAMPLE_LOAD)
+		ha_sampler_load_callback(&sample->sheet);
+	else if (id == HA_SAMPLE_WATCHED)
 		ha_database_sheets_watched(&sample->sheet);
 	else
 		ha_sheet_query(id, HA_SAMPLING_TOP, &sample->plan, &sample->sheet);

@@ -4,6 +4,11 @@
 #ifndef HA_WEB_SERVER_WORKER_SAMPLER_H
 #define HA_WEB_SERVER_WORKER_SAMPLER_H
 
+#include "web/pure/sheet.h"
+
+/* Fills the sheet of HA_SAMPLE_LOAD. Set in _PG_init. */
+extern void (*ha_sampler_load_callback)(HaSheet *sheet);
+
 /* Records the history; returns the milliseconds until it is due again. Set in _PG_init. */
 extern int (*ha_sampler_history_callback)(void);
 

@@ -128,24 +128,19 @@ static void
 a_trend_covers_six_hours_and_keeps_peaks(void **state)
 {
 	static HaTrend trend;
-	double value[HA_TREND_SERIES] = {[HA_TREND_CONNECTIONS] = -1};
 	double peak = 0;
 
 	(void) state;
 	for (int64_t second = 0; second < 86400; second++)
-	{
-		value[HA_TREND_TPS] = second % 2 * 10;
-		value[HA_TREND_LAG_MS] = second == 80000 ? 500 : 1;
-		ha_trend_add(&trend, second, value);
-	}
+		ha_trend_add(&trend, second, second == 80000 ? 500 : 1);
 	assert_in_range(86400 - trend.from_s, 6 * 3600, 7 * 3600);
-	assert_in_range(100 * ha_trend_value(&trend, 7, HA_TREND_TPS), 499, 501);
-	assert_true(ha_trend_value(&trend, 7, HA_TREND_CONNECTIONS) < 0);
 	for (uint32_t i = 0; i < trend.count; i++)
-		peak += ha_trend_value(&trend, i, HA_TREND_LAG_MS) - 1;
+		peak += trend.peak[i] - 1;
 	assert_int_equal(peak, 499);
-	ha_trend_add(&trend, 5, value);
+	ha_trend_add(&trend, 5, 1);
 	assert_int_equal(trend.count, 1);
+	ha_trend_add(&trend, 7, 1);
+	assert_true(trend.peak[1] < 0);
 }
 
 int

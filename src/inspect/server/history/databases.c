@@ -80,19 +80,37 @@ ha_recorder_databases(int64 elapsed_ms)
 	}
 }
 
-void
-ha_recorder_transactions(int64 elapsed_ms)
+static int64
+count_transactions(HTAB **last)
 {
-	static HTAB *last = NULL;
-	List *rows = read_increase(&last);
-	HaActivityRow load = {0};
+	List *rows = read_increase(last);
+	int64 count = 0;
 
 	for (int i = 0; i < list_length(rows); i++)
 	{
 		const HaActivityRow *row = list_nth(rows, i);
 
-		load.value[HA_LOAD_TRANSACTIONS] += row->value[HA_DATABASE_COMMITS] + row->value[HA_DATABASE_ROLLBACKS];
+		count += row->value[HA_DATABASE_COMMITS] + row->value[HA_DATABASE_ROLLBACKS];
 	}
+	return count;
+}
+
+void
+ha_recorder_transactions(int64 elapsed_ms)
+{
+	static HTAB *last = NULL;
+	HaActivityRow load = {.value[HA_LOAD_TRANSACTIONS] = count_transactions(&last)};
+
 	if (elapsed_ms > 0)
 		ha_recorder_row(HA_ACTIVITY_LOAD, &load);
+}
+
+int64
+ha_databases_transactions(void)
+{
+	static HTAB *last = NULL;
+	static int64 total = 0;
+
+	total += count_transactions(&last);
+	return total;
 }

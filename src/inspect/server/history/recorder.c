@@ -125,6 +125,23 @@ ha_recorder_turn(void)
 }
 
 void
+ha_recorder_load(HaSheet *sheet)
+{
+	const char *cell[HA_SHEET_COLUMNS_MAX];
+	uint32 count = 0;
+	const HaActivityRow *load;
+
+	ha_monitor_begin();
+	load = ha_sessions_load(ha_clock_wall_us() / 1000);
+	cell[count++] = psprintf(INT64_FORMAT, ha_databases_transactions());
+	for (int i = HA_LOAD_CONNECTIONS; i <= HA_LOAD_OTHER; i++)
+		cell[count++] = psprintf(INT64_FORMAT, load->value[i]);
+	cell[count++] = psprintf("%d", MaxConnections - ha_reserved_connections());
+	ha_sheet_begin(sheet, count);
+	ha_sheet_add(sheet, cell);
+}
+
+void
 ha_recorder_maintain(const char *database)
 {
 	static HaActivityRetention applied;

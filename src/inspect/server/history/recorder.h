@@ -8,8 +8,13 @@
 
 #include "runtime/server/compat.h"
 
+#include "web/pure/sheet.h"
+
 /* Of the sampler, outside a transaction. Does what is due; returns the milliseconds until the next call. */
 extern int ha_recorder_turn(void);
+
+/* Of the sampler: the latest load, as the sheet of HA_SAMPLE_LOAD. */
+extern void ha_recorder_load(HaSheet *sheet);
 
 /* Of the monitor, each turn. Standbys are asked in `database`; NULL = none has this version of the extension. */
 extern void ha_recorder_maintain(const char *database);

@@ -11,6 +11,9 @@
 #include "runtime/server/monitor_transaction.h"
 
 #define WAIT_CLASS(event) ((event) &0xFF000000)
+#define LATEST_MS 1500 /* a sample is taken each second */
+
+static HaActivityRow latest;
 
 static int
 compare_pids(const void *a, const void *b)
@@ -99,12 +102,12 @@ record_session(const PgBackendStatus *status, uint32 event, int64 now_ms, int se
 	ha_recorder_row(HA_ACTIVITY_SESSIONS, &row);
 }
 
-HaBackends
-ha_recorder_sessions(int64 now_ms, int seconds)
+/* Counts the sessions in `load`, and records the active ones unless `seconds` is 0. */
+static HaBackends
+sample(int64 now_ms, int seconds, HaActivityRow *load)
 {
 	uint32 *events = palloc(sizeof(uint32) * ProcGlobal->allProcCount);
 	HaBackends backends = {.count = pgstat_fetch_stat_numbackends()};
-	HaActivityRow load = {0};
 
 	/* At once, or short statements would be over, and seem to wait for their clients. */
 	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
@@ -122,12 +125,38 @@ ha_recorder_sessions(int64 now_ms, int seconds)
 			continue;
 		backends.any_blocked |= WAIT_CLASS(event) == PG_WAIT_LOCK || event == WAIT_EVENT_SAFE_SNAPSHOT ||
 			event == WAIT_EVENT_RECOVERY_CONFLICT_SNAPSHOT;
-		load.value[HA_LOAD_CONNECTIONS] += status->st_backendType == B_BACKEND ? seconds : 0;
+		load->value[HA_LOAD_CONNECTIONS] += status->st_backendType == B_BACKEND;
 		if (!is_active(status, event))
 			continue;
-		load.value[load_of(event)] += seconds;
-		record_session(status, event, now_ms, seconds);
+		load->value[load_of(event)]++;
+		if (seconds > 0)
+			record_session(status, event, now_ms, seconds);
 	}
+	return backends;
+}
+
+const HaActivityRow *
+ha_sessions_load(int64 now_ms)
+{
+	if (llabs(now_ms - latest.value[HA_LOAD_UNTIL_MS]) > LATEST_MS)
+	{
+		latest = (HaActivityRow){0};
+		pgstat_clear_backend_activity_snapshot();
+		(void) sample(now_ms, 0, &latest);
+	}
+	return &latest;
+}
+
+HaBackends
+ha_recorder_sessions(int64 now_ms, int seconds)
+{
+	HaActivityRow load = {0};
+	HaBackends backends = sample(now_ms, seconds, &load);
+
+	latest = load;
+	latest.value[HA_LOAD_UNTIL_MS] = now_ms;
+	for (int i = HA_LOAD_CONNECTIONS; i <= HA_LOAD_OTHER; i++)
+		load.value[i] *= seconds;
 	load.value[HA_LOAD_SAMPLES] = seconds;
 	load.value[HA_LOAD_PRIMARY] = RecoveryInProgress() ? 0 : seconds;
 	load.value[HA_LOAD_UNTIL_MS] = now_ms;

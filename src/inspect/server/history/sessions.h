@@ -6,6 +6,8 @@
 
 #include "runtime/server/compat.h"
 
+#include "activity/pure/kind.h"
+
 /* The processes at one moment; valid until the transaction ends. */
 typedef struct HaBackends
 {
@@ -16,6 +18,9 @@ typedef struct HaBackends
 
 /* Records rows of load and sessions, for a sample that stands for so many seconds. In a transaction. */
 extern HaBackends ha_recorder_sessions(int64 now_ms, int seconds);
+
+/* A row of load for one second: the last one that was recorded, or a new one while nothing is recorded. */
+extern const HaActivityRow *ha_sessions_load(int64 now_ms);
 
 /* NULL = there is none. */
 extern const PgBackendStatus *ha_backends_find(const HaBackends *backends, int pid);
