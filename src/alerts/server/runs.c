@@ -8,7 +8,7 @@
 #include "alerts/server/shmem.h"
 #include "common/clock.h"
 #include "status/pure/cluster_event.h"
-#include "postmaster/bgworker.h"
+#include "runtime/server/workers.h"
 #include "alerts/server/rule.h"
 #include "runtime/server/shmem.h"
 #include "storage/ipc.h"
@@ -28,28 +28,6 @@ run_of(uint32 number)
 }
 
 /* ---- The alerts worker ---- */
-
-static BackgroundWorkerHandle *
-start(uint32 number)
-{
-	BackgroundWorker worker = {0};
-	BackgroundWorkerHandle *handle;
-	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
-
-	snprintf(worker.bgw_name, BGW_MAXLEN, "pg_haops rules");
-	snprintf(worker.bgw_type, BGW_MAXLEN, "pg_haops rules");
-	strlcpy(worker.bgw_library_name, "pg_haops", sizeof(worker.bgw_library_name));
-	strlcpy(worker.bgw_function_name, "ha_worker_rules_main", sizeof(worker.bgw_function_name));
-	worker.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION;
-	worker.bgw_start_time = BgWorkerStart_ConsistentState;
-	worker.bgw_restart_time = BGW_NEVER_RESTART;
-	worker.bgw_notify_pid = MyProcPid;
-	worker.bgw_main_arg = UInt32GetDatum(number);
-	if (!RegisterDynamicBackgroundWorker(&worker, &handle))
-		handle = NULL;
-	MemoryContextSwitchTo(caller);
-	return handle;
-}
 
 /* In the place of the one that ends first. */
 static void
@@ -140,7 +118,7 @@ ha_runs_watch(void)
 	{
 		pg_atomic_write_u64(&run_of(next)->since_us, 0);
 		pg_atomic_write_u32(&ha_alerts_shmem->run_number, next);
-		handle = start(next);
+		handle = ha_workers_start(HA_WORKER_RULES, UInt32GetDatum(next));
 	}
 	if (handle != NULL)
 		again_us = 0;

@@ -242,7 +242,7 @@ ha_worker_login_main(Datum arg)
 
 	pqsignal(SIGTERM, die); /* the default ends the process inside the handler, whatever spinlock it holds */
 	BackgroundWorkerUnblockSignals();
-	ha_workers_connect(HA_LOGIN_DATABASE, InvalidOid);
+	ha_workers_connect(HA_LOGIN_DATABASE);
 	ha_workers_begin_session("pg_haops login");
 	ha_guc_key_path(path);
 	if (ha_keyring_read(path, &ring) != HA_KEY_OK)

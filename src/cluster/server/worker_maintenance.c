@@ -21,7 +21,6 @@
 #include "common/clock.h"
 #include "common/files.h"
 #include "fence/server/shmem.h"
-#include "postmaster/bgworker.h"
 #include "postmaster/bgwriter.h"
 #include "postmaster/interrupt.h"
 #include "replication/server/shmem.h"
@@ -168,25 +167,6 @@ look_at_checkpoints(void)
 
 /* ---- The roles that belong to the keys ---- */
 
-static BackgroundWorkerHandle *
-begin_login(void)
-{
-	MemoryContext turn = MemoryContextSwitchTo(TopMemoryContext);
-	BackgroundWorkerHandle *handle = NULL;
-	BackgroundWorker worker = {0};
-
-	snprintf(worker.bgw_name, BGW_MAXLEN, "pg_haops login");
-	snprintf(worker.bgw_type, BGW_MAXLEN, "pg_haops login");
-	strlcpy(worker.bgw_library_name, "pg_haops", sizeof(worker.bgw_library_name));
-	strlcpy(worker.bgw_function_name, "ha_worker_login_main", sizeof(worker.bgw_function_name));
-	worker.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION;
-	worker.bgw_start_time = BgWorkerStart_ConsistentState;
-	worker.bgw_restart_time = BGW_NEVER_RESTART;
-	(void) RegisterDynamicBackgroundWorker(&worker, &handle);
-	MemoryContextSwitchTo(turn);
-	return handle;
-}
-
 /*
  * True while it works. It has to when this member begins to take writes, and when its keys have changed; and now and
  * then, because the roles are objects as others are.
@@ -220,7 +200,7 @@ look_at_login(void)
 	if (!news && now_us - began_us < every_us)
 		return false;
 	pg_atomic_write_u32(&ha_cluster_shmem->login_done, 0);
-	handle = begin_login();
+	handle = ha_workers_start(HA_WORKER_LOGIN, 0);
 	if (handle == NULL)
 		return true; /* other workers have all places: soon again */
 	asked = now_asked;

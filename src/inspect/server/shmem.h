@@ -16,6 +16,7 @@ typedef struct HaInspectShmem
 	HaBox duties_box;
 	HaDutyRuns duties[2];
 	HaJob job;
+	pg_atomic_uint32 job_number; /* grows with each job; a worker with another number has been given up */
 
 	/* Written by backends, at the database's OID modulo the size. */
 	pg_atomic_uint32 installs[HA_DATABASE_HASH_SIZE];

@@ -277,8 +277,8 @@ ha_demands_meet(void)
 	meet_slots();
 	meet_locks();
 	close_if_asked();
-	if (max_worker_processes < HA_WORKERS_KEPT)
-		hold("max_worker_processes", psprintf("%d", HA_WORKERS_KEPT), "The workers of pg_haops need that.");
+	if (max_worker_processes < ha_workers_reserved(true))
+		hold("max_worker_processes", psprintf("%d", ha_workers_reserved(true)), "The workers of pg_haops need that.");
 	if (!EnableHotStandby)
 		return;
 	control = get_controlfile(DataDir, &whole);

@@ -135,11 +135,11 @@ connect_to(const char *database, pg_atomic_uint32 *bad)
 {
 	if (pg_atomic_exchange_u32(bad, 1) == 0)
 	{
-		ha_workers_connect(database, InvalidOid);
+		ha_workers_connect(database);
 		pg_atomic_write_u32(bad, 0);
 		return;
 	}
-	ha_workers_connect(NULL, InvalidOid);
+	ha_workers_connect(NULL);
 	while (strcmp(database, ha_guc_database) == 0 && !database_is_there(database))
 	{
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ABSENT_MS, PG_WAIT_EXTENSION);

@@ -6,11 +6,91 @@
 #include "runtime/server/workers.h"
 
 #include "miscadmin.h"
-#include "postmaster/bgworker.h"
 #include "utils/guc.h"
 
 bool ha_preflight_member = false;
 HaWorkerCallbacks ha_workers_callbacks;
+
+#define RESTART_S 1
+
+/* ---- Starting ---- */
+
+static const struct
+{
+	const char *name;
+	const char *function;
+	bool permanent;
+	bool connects;	  /* so it starts only when the data is consistent */
+	bool only_member; /* a server without a cluster has none */
+	bool unreserved;  /* it works for a person's command, which can fail for want of a place */
+} kinds[HA_WORKER_KINDS] = {
+	[HA_WORKER_HA] = {"ha", "ha_worker_ha_main", .permanent = true, .only_member = true},
+	[HA_WORKER_MAINTENANCE] = {"maintenance", "ha_worker_maintenance_main", .permanent = true, .only_member = true},
+	[HA_WORKER_VOLUMES] = {"volumes", "ha_worker_volumes_main", .permanent = true, .only_member = true},
+	[HA_WORKER_SENDER] = {"sender", "ha_worker_sender_main", .permanent = true},
+	[HA_WORKER_ALERTS] = {"alerts", "ha_worker_alerts_main", .permanent = true, .connects = true},
+	[HA_WORKER_SAMPLER] = {"sampler", "ha_worker_sampler_main", .permanent = true, .connects = true},
+	[HA_WORKER_MONITOR] = {"monitor", "ha_worker_monitor_main", .permanent = true, .connects = true},
+	[HA_WORKER_RULES] = {"rules", "ha_worker_rules_main", .connects = true},
+	[HA_WORKER_LOGIN] = {"login", "ha_worker_login_main", .connects = true, .only_member = true},
+	[HA_WORKER_JOB] = {"monitor job", "ha_worker_job_main", .connects = true},
+	[HA_WORKER_UPGRADE] = {"upgrade", "ha_extension_update_main", .connects = true, .unreserved = true},
+};
+
+static BackgroundWorker
+describe(HaWorkerKind kind)
+{
+	BackgroundWorker worker = {
+		.bgw_library_name = "pg_haops",
+		.bgw_flags = BGWORKER_SHMEM_ACCESS | (kinds[kind].connects ? BGWORKER_BACKEND_DATABASE_CONNECTION : 0),
+		.bgw_start_time = kinds[kind].connects ? BgWorkerStart_ConsistentState : BgWorkerStart_PostmasterStart,
+		.bgw_restart_time = kinds[kind].permanent ? RESTART_S : BGW_NEVER_RESTART,
+	};
+
+	snprintf(worker.bgw_name, BGW_MAXLEN, "pg_haops %s", kinds[kind].name);
+	strlcpy(worker.bgw_type, worker.bgw_name, BGW_MAXLEN);
+	strlcpy(worker.bgw_function_name, kinds[kind].function, sizeof(worker.bgw_function_name));
+	return worker;
+}
+
+void
+ha_workers_register_permanent(bool member)
+{
+	for (HaWorkerKind kind = 0; kind < HA_WORKER_KINDS; kind++)
+	{
+		BackgroundWorker worker = describe(kind);
+
+		if (kinds[kind].permanent && (member || !kinds[kind].only_member))
+			RegisterBackgroundWorker(&worker);
+	}
+}
+
+BackgroundWorkerHandle *
+ha_workers_start(HaWorkerKind kind, Datum argument)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
+	BackgroundWorker worker = describe(kind);
+	BackgroundWorkerHandle *handle;
+
+	worker.bgw_main_arg = argument;
+	worker.bgw_notify_pid = MyProcPid;
+	if (!RegisterDynamicBackgroundWorker(&worker, &handle))
+		handle = NULL;
+	MemoryContextSwitchTo(caller);
+	return handle;
+}
+
+int
+ha_workers_reserved(bool member)
+{
+	int count = member ? 1 : 0;
+
+	for (HaWorkerKind kind = 0; kind < HA_WORKER_KINDS; kind++)
+		count += !kinds[kind].unreserved && (member || !kinds[kind].only_member);
+	return count;
+}
+
+/* ---- Sessions ---- */
 
 /* No conversion, as by default. What a client asks for counts more. */
 void
@@ -20,20 +100,20 @@ ha_workers_keep_encoding(void)
 }
 
 void
-ha_workers_connect_with(const char *database, Oid oid, uint32 flags)
+ha_workers_connect(const char *database)
 {
 	ha_workers_callbacks.connecting();
 	ha_workers_keep_encoding();
-	if (OidIsValid(oid))
-		BackgroundWorkerInitializeConnectionByOid(oid, InvalidOid, flags);
-	else
-		BackgroundWorkerInitializeConnection(database, NULL, flags);
+	BackgroundWorkerInitializeConnection(database, NULL, 0);
 }
 
 void
-ha_workers_connect(const char *database, Oid oid)
+ha_workers_visit(Oid database, const char *lock_timeout, uint32 flags)
 {
-	ha_workers_connect_with(database, oid, 0);
+	ha_workers_callbacks.connecting();
+	ha_workers_keep_encoding();
+	SetConfigOption("lock_timeout", lock_timeout, PGC_SUSET, PGC_S_SESSION);
+	BackgroundWorkerInitializeConnectionByOid(database, InvalidOid, flags);
 }
 
 static const char *const setting[][2] = {

@@ -6,11 +6,37 @@
 
 #include "runtime/server/compat.h"
 
+#include "postmaster/bgworker.h"
+
 /* This data directory belongs to a cluster: it has a folder pg_haops. Known from _PG_init on, in every process. */
 extern bool ha_preflight_member;
 
-/* Seven that always run; rules, login, a job of the monitor; logical replication's launcher. */
-#define HA_WORKERS_KEPT 11
+typedef enum HaWorkerKind
+{
+	HA_WORKER_HA,
+	HA_WORKER_MAINTENANCE,
+	HA_WORKER_VOLUMES,
+	HA_WORKER_SENDER,
+	HA_WORKER_ALERTS,
+	HA_WORKER_SAMPLER,
+	HA_WORKER_MONITOR,
+	HA_WORKER_RULES,
+	HA_WORKER_LOGIN,
+	HA_WORKER_JOB,
+	HA_WORKER_UPGRADE,
+	HA_WORKER_KINDS
+} HaWorkerKind;
+
+/* In _PG_init: registers the workers that always run. */
+extern void ha_workers_register_permanent(bool member);
+
+/* Starts one of the others, and has this process woken when it ends. The handle is in TopMemoryContext; NULL = no
+ * place. */
+extern BackgroundWorkerHandle *ha_workers_start(HaWorkerKind kind, Datum argument);
+
+/* The places of max_worker_processes that pg_haops needs; a member also keeps one for logical replication's launcher.
+ */
+extern int ha_workers_reserved(bool member);
 
 /* How the fence learns of a worker. Set in _PG_init. */
 typedef struct HaWorkerCallbacks
@@ -21,9 +47,14 @@ typedef struct HaWorkerCallbacks
 
 extern HaWorkerCallbacks ha_workers_callbacks;
 
-/* The one way for a worker to connect: to a database by name or by OID, or with neither to the shared catalogs. */
-extern void ha_workers_connect(const char *database, Oid oid);
-extern void ha_workers_connect_with(const char *database, Oid oid, uint32 flags); /* BGWORKER_BYPASS_... */
+/* How a worker connects: to a database, or with NULL to the shared catalogs. */
+extern void ha_workers_connect(const char *database);
+
+/*
+ * The same for a short-lived worker in somebody's database, whose owner may have locked its catalogs: the worker ends
+ * if a lock holds up its login for longer than `lock_timeout`. `flags`: BGWORKER_BYPASS_...
+ */
+extern void ha_workers_visit(Oid database, const char *lock_timeout, uint32 flags);
 
 /* Before a worker, or a member, connects to a database: its owner may have set an encoding that ends each session. */
 extern void ha_workers_keep_encoding(void);

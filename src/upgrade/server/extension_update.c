@@ -119,7 +119,7 @@ ha_extension_update_main(Datum arg)
 	before_shmem_exit(stop_collecting, 0);
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
-	ha_workers_connect_with(NULL, own_job->database, BGWORKER_BYPASS_ALLOWCONN);
+	ha_workers_visit(own_job->database, own_job->install || own_job->update ? "10s" : "1s", BGWORKER_BYPASS_ALLOWCONN);
 	ha_workers_begin_session("pg_haops upgrade");
 	SetConfigOption("lock_timeout", "10s", PGC_SUSET, PGC_S_SESSION);
 	SetConfigOption("log_min_messages", "warning", PGC_SUSET, PGC_S_SESSION);
@@ -146,24 +146,17 @@ run_job(Oid database, bool update, bool install)
 	dsm_segment *segment = dsm_create(sizeof(UpdateJob), 0);
 	UpdateJob *job = dsm_segment_address(segment);
 	BackgroundWorkerHandle *handle;
-	BackgroundWorker worker = {.bgw_name = "pg_haops upgrade",
-							   .bgw_type = "pg_haops upgrade",
-							   .bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
-							   .bgw_start_time = BgWorkerStart_ConsistentState,
-							   .bgw_restart_time = BGW_NEVER_RESTART,
-							   .bgw_library_name = "pg_haops",
-							   .bgw_function_name = "ha_extension_update_main",
-							   .bgw_main_arg = UInt32GetDatum(dsm_segment_handle(segment)),
-							   .bgw_notify_pid = MyProcPid};
 
 	*job = (UpdateJob){.database = database,
 					   .update = update,
 					   .install = install,
 					   .error = "the background worker ended early"};
-	if (!RegisterDynamicBackgroundWorker(&worker, &handle))
+	handle = ha_workers_start(HA_WORKER_UPGRADE, UInt32GetDatum(dsm_segment_handle(segment)));
+	if (handle == NULL)
 		ereport(ERROR, errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED), errmsg("no background worker is free"),
 				errhint("Try again, or raise max_worker_processes."));
 	(void) WaitForBackgroundWorkerShutdown(handle);
+	pfree(handle);
 	if (!job->done)
 		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("%s", job->error));
 	SetConfigOption(HA_SCHEMA_RESULT, psprintf("%s%s", job->version, job->warnings), PGC_USERSET, PGC_S_SESSION);

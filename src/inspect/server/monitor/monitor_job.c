@@ -13,7 +13,6 @@
 #include "catalog/pg_database.h"
 #include "common/clock.h"
 #include "inspect/server/shmem.h"
-#include "postmaster/bgworker.h"
 #include "runtime/server/sandbox.h"
 #include "runtime/server/catalog_version.h"
 #include "inspect/server/monitor/monitor_collect.h"
@@ -46,6 +45,23 @@ static const bool collects[HA_DUTY_COUNT] = {
 	HA_DUTY_LIST(COLLECTS)
 #undef COLLECTS
 };
+
+static uint32 own_number;
+
+/* The job works on a copy of its order. One that has outlived its monitor, or was abandoned, must report nothing. */
+static void
+end_if_superseded(void)
+{
+	if (pg_atomic_read_u32(&ha_inspect_shmem->job_number) != own_number)
+		proc_exit(0);
+}
+
+static void
+publish(const HaJob *job)
+{
+	end_if_superseded();
+	ha_inspect_shmem->job = *job;
+}
 
 /* Is our extension here, and does it have this function? */
 static bool
@@ -111,8 +127,9 @@ run(HaJob *job, HaDuty duty)
 	}
 	PG_END_TRY();
 	report->took_ms = (int32) Min((ha_clock_now().mono_us - began_us) / HA_US_PER_MS, PG_INT32_MAX);
-	pg_write_barrier();
 	job->reported[duty] = true;
+	job->cpu_us = ha_job_cpu_us();
+	publish(job);
 }
 
 static void
@@ -121,9 +138,10 @@ reply(HaJob *job, HaJobState state, const char *data, size_t bytes)
 	HaJobSlot *slot = &ha_shmem->job[job->client];
 
 	QueryCancelPending = false;
-	CHECK_FOR_INTERRUPTS(); /* an abandoned job no longer owns the slot */
-	slot->cpu_us = ha_job_cpu_us();
+	CHECK_FOR_INTERRUPTS();
 	job->replied = true;
+	publish(job);
+	slot->cpu_us = ha_job_cpu_us();
 	ha_job_finish(slot, state, data, bytes);
 }
 
@@ -177,14 +195,20 @@ check_database(HaJob *job, Name name)
 void
 ha_worker_job_main(Datum arg)
 {
-	HaJob *job = &ha_inspect_shmem->job;
+	static HaJob order;
+	HaJob *job = &order;
 	NameData database;
 
+	own_number = DatumGetUInt32(arg);
+	order = ha_inspect_shmem->job;
+	pg_read_barrier();
+	end_if_superseded();
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
-	ha_workers_connect(NULL, job->database);
+	ha_workers_visit(job->database, "500ms", 0);
 	ha_workers_begin_session("pg_haops monitor");
 	check_database(job, &database);
+	publish(job);
 	if (job->client != HA_JOB_CLIENT_COUNT)
 	{
 		run_request(job, NameStr(database));
@@ -197,6 +221,5 @@ ha_worker_job_main(Datum arg)
 		if (job->due[duty])
 			run(job, duty);
 	}
-	job->cpu_us = ha_job_cpu_us();
 	proc_exit(0);
 }

@@ -10,9 +10,10 @@
 #include "access/xact.h"
 #include "catalog/pg_database.h"
 #include "common/clock.h"
-#include "postmaster/bgworker.h"
+#include "inspect/server/shmem.h"
 #include "postmaster/interrupt.h"
 #include "replication/server/lagring.h"
+#include "runtime/server/workers.h"
 #include "storage/lock.h"
 #include "utils/fmgroids.h"
 #include "utils/memutils.h"
@@ -61,27 +62,6 @@ is_available(Oid database)
 	return found;
 }
 
-static BackgroundWorkerHandle *
-start(void)
-{
-	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
-	BackgroundWorker worker = {0};
-	BackgroundWorkerHandle *handle;
-
-	snprintf(worker.bgw_name, BGW_MAXLEN, "pg_haops monitor job");
-	snprintf(worker.bgw_type, BGW_MAXLEN, "pg_haops monitor job");
-	strlcpy(worker.bgw_library_name, "pg_haops", sizeof(worker.bgw_library_name));
-	strlcpy(worker.bgw_function_name, "ha_worker_job_main", sizeof(worker.bgw_function_name));
-	worker.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION;
-	worker.bgw_start_time = BgWorkerStart_ConsistentState;
-	worker.bgw_restart_time = BGW_NEVER_RESTART;
-	worker.bgw_notify_pid = MyProcPid;
-	if (!RegisterDynamicBackgroundWorker(&worker, &handle))
-		handle = NULL;
-	MemoryContextSwitchTo(caller);
-	return handle;
-}
-
 /* Frees the handle once its worker has ended. */
 static bool
 is_running(BackgroundWorkerHandle **handle)
@@ -107,7 +87,7 @@ ha_monitor_launch(HaJob *job)
 		return "an earlier job in this database cannot be ended";
 	if (!is_available(job->database))
 		return NULL;
-	handle = start();
+	handle = ha_workers_start(HA_WORKER_JOB, UInt32GetDatum(pg_atomic_read_u32(&ha_inspect_shmem->job_number)));
 	if (handle == NULL)
 		return "there is no free background worker; raise max_worker_processes";
 	while (is_running(&handle))
@@ -131,5 +111,8 @@ ha_monitor_launch(HaJob *job)
 		job->cpu_us = LIMIT_US;
 		return "its worker took too long";
 	}
-	return gave_way || !is_available(job->database) ? NULL : "its worker ended early; see the server's log";
+	if (gave_way || !is_available(job->database))
+		return NULL;
+	return job->state == HA_DATABASE_NOT_CHECKED ? "its worker could not log in; a catalog may be locked" :
+												   "its worker ended early; see the server's log";
 }

@@ -47,6 +47,7 @@
 #define PATIENCE_US (3600 * 1000 * HA_US_PER_MS) /* the longest time between two tries of what fails */
 #define DUTY_LIMIT_MS 10000
 #define RETRY_US (5000 * HA_US_PER_MS)
+#define LOGIN_AGAIN_US (15000 * HA_US_PER_MS)
 #define CHECK_US (60000 * HA_US_PER_MS)		 /* without any job for so long, one looks for the extension */
 #define CHECK_EACH_US (10000 * HA_US_PER_MS) /* and so much later for each database */
 #define INVALID_DATABASE (-2)				 /* datconnlimit after an interrupted DROP DATABASE */
@@ -66,6 +67,8 @@ typedef struct Place
 	HaUs check_us;
 	HaUs rested_us; /* see ha_job_charge() */
 	HaUs not_before_us;
+	const char *login_failure; /* why the last job got no session; it stands for all jobs until login_again_us */
+	HaUs login_again_us;
 } Place;
 
 static HTAB *places;
@@ -218,6 +221,7 @@ new_job(Oid database)
 {
 	HaJob *job = &ha_inspect_shmem->job;
 
+	pg_atomic_fetch_add_u32(&ha_inspect_shmem->job_number, 1);
 	*job = (HaJob){.database = database, .limit_ms = DUTY_LIMIT_MS, .client = HA_JOB_CLIENT_COUNT};
 	return job;
 }
@@ -237,11 +241,16 @@ check_interval_us(const Place *place)
 static const char *
 launch(HaJob *job)
 {
-	const char *why = ha_monitor_launch(job);
 	Place *place = hash_search(places, &job->database, HASH_FIND, NULL);
+	const char *why;
 
+	if (place != NULL && place->login_failure != NULL && ha_clock_boot_us() < place->login_again_us)
+		return place->login_failure;
+	why = ha_monitor_launch(job);
 	if (place == NULL)
 		return why;
+	place->login_failure = job->state == HA_DATABASE_NOT_CHECKED ? why : NULL;
+	place->login_again_us = ha_clock_boot_us() + LOGIN_AGAIN_US;
 	if (job->state != HA_DATABASE_NOT_CHECKED)
 		place->needs_update = job->needs_update;
 	if (job->state != HA_DATABASE_NOT_CHECKED && job->state != place->state)
@@ -400,7 +409,7 @@ ha_worker_monitor_main(Datum arg)
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
 	pqsignal(SIGTERM, SignalHandlerForShutdownRequest);
 	BackgroundWorkerUnblockSignals();
-	ha_workers_connect(NULL, InvalidOid);
+	ha_workers_connect(NULL);
 	SetConfigOption("default_transaction_isolation", "read committed", PGC_USERSET, PGC_S_SESSION);
 	ha_shmem_attach(&ha_shmem->monitor_proc);
 	places = hash_create("pg_haops monitored databases", 32, &control, HASH_ELEM | HASH_BLOBS);
