@@ -112,10 +112,10 @@ ha_lost_keep(HaLost *lost, const char *data, HaFault *fault)
 	for_each(lost, from, count_one, &copying);
 	if ((copying.bytes > KEEP_BYTES_MAX && !lost->needed) || copying.bytes + SPARE_BYTES > ha_files_space(lost->state))
 		return !lost->needed ||
-			ha_fault(
-				fault, NULL,
-				"no room to keep its discarded commits: %llu MB must be free; a rejoin or clone by hand would lose them",
-				(unsigned long long) ((copying.bytes + SPARE_BYTES) >> 20));
+			ha_fault(fault, NULL,
+					 "no room to keep its discarded commits: %llu MB must be free; "
+					 "a rejoin or clone by hand would lose them",
+					 (unsigned long long) ((copying.bytes + SPARE_BYTES) >> 20));
 	if (!ha_files_remove_tree(to) || !ha_files_make_directory(to, 0700) || !for_each(lost, from, copy_one, &copying) ||
 		(lost->commits == 0 && !ha_files_write_line(to, NO_COMMITS, "")) || !ha_files_sync_directory(to) ||
 		!ha_files_sync_directory(folder))

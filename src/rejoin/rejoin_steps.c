@@ -319,7 +319,8 @@ hold(HaRejoin *r)
 	memcpy(why, r->fault->text, sizeof(why));
 	ha_files_write_line(r->local->state, HA_LOCAL_NEEDS_CLONE, why);
 	if (!r->marked)
-		ha_files_write_line(r->local->state, HA_LOCAL_REJOINED, HA_EVENT(HA_EV_NEEDS_CLONE, why).text);
+		ha_files_write_line(r->local->state, HA_LOCAL_REJOINED,
+							HA_EVENT(r->order->allow_clone ? HA_EV_AUTO_CLONE_ENDED : HA_EV_NEEDS_CLONE, why).text);
 	ha_fault(r->fault, "stop the server and run pg_haops rejoin --clone", "this member needs a clone: %.900s", why);
 	return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_HOLD;
 }
@@ -337,7 +338,6 @@ end_failed_clone(HaRejoin *r)
 		use_up_auto_clones(r, 1);
 	if (r->order->commanded || ha_rejoin_has_auto_clones_left(r->local->state))
 		return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_START;
-	ha_fault_prefix(r->fault, "pg_haops.auto_clone has given up: ");
 	ha_files_remove(r->local->state, HA_LOCAL_REJOIN_FAILED); /* it promises another try */
 	return hold(r);
 }
@@ -349,7 +349,7 @@ ha_rejoin_clone(HaRejoin *r)
 
 	if (!r->order->commanded && !ha_rejoin_has_auto_clones_left(r->local->state))
 	{
-		ha_fault(r->fault, NULL, "pg_haops.auto_clone has given up");
+		ha_fault(r->fault, NULL, "earlier automatic clones have failed, or have not helped");
 		return hold(r);
 	}
 	if (!keep_lost_before_clone(r, &lost))

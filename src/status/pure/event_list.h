@@ -128,7 +128,7 @@
 	X(CANT_REJOIN, HA_EVENT_KIND_SERVER, WARNING, "can't rejoin: %1; tried again in #2 s, if it can't follow", \
 	  "无法重新加入：%1；如果仍不能跟随主库，将在 %2 秒后重试", .explains = HA_BLOCKS_REJOIN) \
 	X(NEEDS_CLONE, HA_EVENT_KIND_SERVER, WARNING, "needs a clone: %1", "需要重新克隆：%1", \
-	  .explains = HA_BLOCKS_REJOIN | HA_BLOCK_WAL_REMOVED) \
+	  .explains = HA_BLOCKS_REJOIN) \
 	X(DATA_OLDER, HA_EVENT_KIND_SERVER, CRITICAL, \
 	  "its data is older than it was: the WAL ends at $1 on timeline #2, and went to $3 on timeline #4", \
 	  "数据比之前更旧：WAL 止于时间线 %2 的 %1，而之前已到时间线 %4 的 %3", .local = true, \
@@ -375,6 +375,8 @@
 	X(OTHER_SERVER_GONE, HA_EVENT_KIND_SERVER, INFO, "the other server at the address of $1 is gone", \
 	  "%1 的地址上已没有其他服务器", .sent = true, \
 	  .title = {"the other server at a member's address is gone", "成员地址上的其他服务器已消失"}, \
-	  .advice = {"Nothing to do.", "无需处理。"})
+	  .advice = {"Nothing to do.", "无需处理。"}) \
+	X(AUTO_CLONE_ENDED, HA_EVENT_KIND_SERVER, WARNING, "pg_haops.auto_clone has given up: %1", \
+	  "pg_haops.auto_clone 已放弃：%1", .explains = HA_BLOCKS_REJOIN | HA_BLOCK_WAL_REMOVED)
 
 #endif

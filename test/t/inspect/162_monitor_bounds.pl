@@ -9,7 +9,7 @@ my $cluster = HaOps->new(nodes => 1,
 	options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\npg_haops.statements_interval = 1s");
 
 sub sql { return $cluster->sql('n1', @_) }
-sub until_row { my ($from, $limit) = @_; return $cluster->until_true(sub { sql("SELECT 1 FROM $from") }, $from, $limit) }
+sub until_row { my ($from) = @_; return $cluster->until_true(sub { sql("SELECT 1 FROM $from") }, @_) }
 
 sub peak_mb
 {

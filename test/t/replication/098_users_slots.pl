@@ -29,9 +29,10 @@ is(slot('n2', 'used'), $position, 'one that has had a consumer stays');
 ok($cluster->until_logged('n2', qr/slot used does not follow the leader: this standby has a slot of its own/),
 	'and the conflict is reported');
 
+my $state = "SELECT state FROM haops.cluster WHERE member = 'n2'";
+$cluster->until_true(sub { $cluster->sql('n1', $state) eq 'blocked' }, 'the leader knows');
 $cluster->sql('n1', "SELECT pg_drop_replication_slot('used')");
-$cluster->until_true(sub { $cluster->sql('n1', "SELECT state FROM haops.cluster WHERE member = 'n2'") eq 'following' },
-	'the conflict is over');
+$cluster->until_true(sub { $cluster->sql('n1', $state) eq 'following' }, 'the conflict is over');
 for my $to (qw(n2 n1))
 {
 	$cluster->until_ready($to);
