@@ -411,7 +411,7 @@ COMMENT ON COLUMN haops.alerts.told_at IS 'deprecated name of notified_at';
 COMMENT ON COLUMN haops.alerts.muted IS 'deprecated name of suppressed_by';
 COMMENT ON COLUMN haops.alerts.episode IS 'deprecated name of alert_id';
 
-CREATE FUNCTION haops_internal.holds_alerts() RETURNS boolean
+CREATE FUNCTION haops_internal.warn_outside_alert_database() RETURNS boolean
 LANGUAGE plpgsql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
@@ -419,15 +419,15 @@ DECLARE
 	home text := current_setting('pg_haops.database', true);
 BEGIN
 	IF home <> current_database() AND current_setting('pg_haops.monitor', true) = 'on' THEN
-		RAISE EXCEPTION 'alerts are kept in the database "%"', home
+		RAISE WARNING 'alerts are kept in the database "%"', home
 			USING ERRCODE = 'object_not_in_prerequisite_state', HINT = 'Connect to it: that is pg_haops.database.';
 	END IF;
 	RETURN true;
 END
 $$;
-COMMENT ON FUNCTION haops_internal.holds_alerts() IS 'true in pg_haops.database; elsewhere an error that names it';
+COMMENT ON FUNCTION haops_internal.warn_outside_alert_database() IS
+'true; outside pg_haops.database it warns, and names that one';
 
--- A database that has been pg_haops.database still shows its old alerts.
 CREATE VIEW haops.alert_history AS
 	SELECT e.alert_id, e.rule, coalesce(e.worst ->> 'severity', e.severity) AS severity,
 		coalesce(e.worst ->> 'summary', e.summary) AS summary, coalesce(e.worst -> 'labels', e.labels) AS labels,
@@ -441,8 +441,7 @@ CREATE VIEW haops.alert_history AS
 			pg_catalog.count(*) FILTER (WHERE d.state = 'sent') AS sent,
 			pg_catalog.max(d.tried_at) FILTER (WHERE d.state = 'sent') AS last_sent_at
 		FROM haops.alert_notification d WHERE d.alert_id = e.alert_id) d
-	WHERE e.fired_at IS NOT NULL
-		AND CASE WHEN EXISTS (SELECT FROM haops_internal.alert) THEN true ELSE haops_internal.holds_alerts() END;
+	WHERE e.fired_at IS NOT NULL AND haops_internal.warn_outside_alert_database();
 COMMENT ON VIEW haops.alert_history IS 'alerts that fired during the last pg_haops.sample_retention';
 COMMENT ON COLUMN haops.alert_history.alert_id IS 'as in haops.alert_notification';
 COMMENT ON COLUMN haops.alert_history.rule IS 'name of the rule';

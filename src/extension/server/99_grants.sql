@@ -53,7 +53,7 @@ $$;
 -- A view calls functions with its reader's rights. These only format their arguments, or read a setting.
 GRANT EXECUTE ON FUNCTION haops_internal.msg(text), haops_internal.msg(text, "any"), haops_internal.msg_list(text[]),
 	haops_internal.msg_join(text, "any"), haops_internal.format_message(jsonb, boolean),
-	haops_internal.holds_alerts() TO PUBLIC;
+	haops_internal.warn_outside_alert_database() TO PUBLIC;
 
 GRANT INSERT, UPDATE, DELETE ON haops.alert_evaluation, haops.alert_notification, haops.alert_silence TO haops_worker;
 

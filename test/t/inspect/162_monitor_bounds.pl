@@ -28,7 +28,8 @@ sql($_) for 'CREATE EXTENSION pg_haops', map { "CREATE DATABASE $_" } qw(one two
 my %in = map { $_ => $cluster->session('n1', dbname => $_) } qw(one two);
 $_->do('CREATE EXTENSION pg_haops') for values %in;
 until_row("haops.databases WHERE watched HAVING count(*) = 3");
-like($in{two}->error('TABLE haops.alert_history'), qr/alerts are kept in the database "postgres"/,
+my @psql = (qw(psql -X -d two -h), $cluster->dir, '-p', $cluster->node('n1')->{port});
+like(($cluster->run(@psql, '-c', 'TABLE haops.alert_history'))[2], qr/alerts are kept in the database "postgres"/,
 	'another database says where the alerts are');
 
 $in{one}->do('BEGIN; LOCK pg_class');
