@@ -9,7 +9,7 @@
 #include "alerts/server/rule_job.h"
 #include "common/clock.h"
 #include "runtime/server/guc_monitor.h"
-#include "runtime/server/job_queue.h"
+#include "jobs/server/job_queue.h"
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
 #include "runtime/server/monitor_query.h"

@@ -8,7 +8,7 @@
 #include "access/xact.h"
 #include "libpq/pqformat.h"
 #include "mb/pg_wchar.h"
-#include "runtime/server/jobs.h"
+#include "jobs/server/jobs.h"
 #include "runtime/server/monitor_query.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"

@@ -1,5 +1,5 @@
 /*
- * rule_job.h: the job that evaluates rules in another database, with its request and reply (runtime/server/jobs.h).
+ * rule_job.h: the job that evaluates rules in another database, with its request and reply (jobs/server/jobs.h).
  *
  * A request is a series of rules, and the reply has their outcomes in the same order. The rules that are stored in that
  * database play no part.

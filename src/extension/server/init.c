@@ -55,6 +55,7 @@
 #include "replication/server/standby.h"
 #include "replication/server/tablespace.h"
 #include "replication/server/volumes.h"
+#include "jobs/server/shmem.h"
 #include "web/server/shmem.h"
 #include "web/server/web.h"
 #include "runtime/server/workers.h"
@@ -70,9 +71,19 @@ PG_MODULE_MAGIC;
 extern PGDLLEXPORT void _PG_init(void);
 
 static const HaShmemPart *const shmem_parts[] = {
-	&ha_runtime_shmem_part, &ha_fence_shmem_part,	 &ha_replication_shmem_part, &ha_settings_shmem_part,
-	&ha_web_shmem_part,		&ha_rejoin_shmem_part,	 &ha_cluster_shmem_part,	 &ha_notify_shmem_part,
-	&ha_inspect_shmem_part, &ha_recorder_shmem_part, &ha_alerts_shmem_part,		 NULL,
+	&ha_runtime_shmem_part,
+	&ha_fence_shmem_part,
+	&ha_replication_shmem_part,
+	&ha_settings_shmem_part,
+	&ha_jobs_shmem_part,
+	&ha_web_shmem_part,
+	&ha_rejoin_shmem_part,
+	&ha_cluster_shmem_part,
+	&ha_notify_shmem_part,
+	&ha_inspect_shmem_part,
+	&ha_recorder_shmem_part,
+	&ha_alerts_shmem_part,
+	NULL,
 };
 
 /* A base backup has the control file of a running primary, too; and so has one that has stopped for a switchover. */

@@ -16,7 +16,6 @@
 
 #include "consensus/pure/node.h"
 #include "port/atomics.h"
-#include "runtime/server/job_slot.h"
 #include "status/pure/event_catalog.h"
 #include "peer/pure/frame.h"
 #include "peer/pure/status.h"
@@ -89,11 +88,6 @@ typedef struct HaShmem
 	pg_atomic_uint32 sender_proc;
 	pg_atomic_uint32 alerts_proc;
 	pg_atomic_uint32 monitor_proc;
-
-	/* The monitor's databases, and what other workers ask it to run there (jobs.h). */
-	HaBox databases_box;
-	HaDatabaseList databases[2];
-	HaJobSlot job[HA_JOB_CLIENT_COUNT];
 
 	/* From any process to the ha worker. */
 	HaRequestSlot request[HA_REQUESTS_MAX];

@@ -7,7 +7,7 @@
 
 #include "common/clock.h"
 #include "libpq/pqformat.h"
-#include "runtime/server/job_queue.h"
+#include "jobs/server/job_queue.h"
 #include "runtime/server/sandbox.h"
 #include "utils/guc.h"
 #include "web/server/sheet_query.h"

@@ -16,7 +16,7 @@
 #include "runtime/server/sandbox.h"
 #include "runtime/server/shmem.h"
 #include "runtime/server/turns.h"
-#include "runtime/server/jobs.h"
+#include "jobs/server/jobs.h"
 #include "web/server/database_sheets.h"
 #include "web/server/sheet_query.h"
 #include "web/server/shmem.h"

@@ -11,7 +11,7 @@
 #include "inspect/server/history/shmem.h"
 #include "libpq/pqformat.h"
 #include "runtime/server/encoding.h"
-#include "runtime/server/jobs.h"
+#include "jobs/server/jobs.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"

@@ -1,9 +1,9 @@
 /*
  * monitor.h: takes the samples that some views need, and records what came of it.
  *
- * The monitor worker (worker_monitor.c) has no database. It knows which duty is due in which database, and starts one
- * short-lived worker at a time there (monitor_job.c). Duties need a server that may acknowledge commits; the requests
- * of other workers (runtime/server/jobs.h) also run on a standby. The lease never waits for it.
+ * The monitor worker has no database. It knows which duty is due in which database (duties.c), and has it done by a job
+ * (duty_job.c), like any other client of jobs/server/jobs.h. Duties need a server that may acknowledge commits. The
+ * lease never waits for them.
  */
 #ifndef HA_INSPECT_SERVER_MONITOR_MONITOR_H
 #define HA_INSPECT_SERVER_MONITOR_MONITOR_H
@@ -11,7 +11,7 @@
 #include "runtime/server/compat.h"
 
 #include "datatype/timestamp.h"
-#include "runtime/server/job_slot.h"
+#include "jobs/server/jobs.h"
 
 /*
  * Duty, name, the domain of SQL whose haops.<domain>_take() it runs, whether the other members are asked then (see
@@ -45,7 +45,7 @@ typedef enum HaDutyOutcome
 	HA_DUTY_ABSENT, /* the extension is not in that database */
 } HaDutyOutcome;
 
-#define HA_DUTY_TEXT_SIZE 128
+#define HA_DUTY_TEXT_SIZE HA_JOB_ERROR_SIZE
 
 /* The last run of a duty in a database. */
 typedef struct HaDutyRun
@@ -66,21 +66,12 @@ typedef struct HaDutyRuns
 	HaDutyRun run[HA_DUTY_RUNS_MAX];
 } HaDutyRuns;
 
-/* The order for a job, and its report: written by the monitor before the job starts, by the job until it ends. */
-typedef struct HaJob
-{
-	Oid database;
-	int32 limit_ms; /* of each duty */
-	bool due[HA_DUTY_COUNT];
-	HaJobClient client; /* whose request it runs; HA_JOB_CLIENT_COUNT = nobody's */
-	bool replied;
-	HaDatabaseState state;
-	bool needs_update; /* the extension is older than the library, which need not stop its jobs */
-	HaUs cpu_us;
-	bool reported[HA_DUTY_COUNT];
-	HaDutyRun report[HA_DUTY_COUNT];
-} HaJob;
-
 extern const char *const ha_duty_name[HA_DUTY_COUNT];
+
+/* Of the monitor, each turn: records the result of the last job, and posts the next. True while one is posted. */
+extern bool ha_duties_poll(void);
+
+/* The request has a byte for each due duty, and the reply an HaDutyRun. */
+extern PGDLLEXPORT void ha_duty_job(StringInfo request, StringInfo reply);
 
 #endif

@@ -9,7 +9,7 @@
 #include "inspect/server/history/shmem.h"
 #include "inspect/server/monitor/guc_samples.h"
 #include "inspect/server/shmem.h"
-#include "runtime/server/jobs.h"
+#include "jobs/server/jobs.h"
 #include "runtime/server/row.h"
 #include "commands/dbcommands.h"
 #include "funcapi.h"
@@ -117,7 +117,7 @@ count_install(XactEvent event, void *pending)
 	if (event != XACT_EVENT_COMMIT || !*(bool *) pending)
 		return;
 	*(bool *) pending = false;
-	pg_atomic_fetch_add_u32(ha_monitor_installs(MyDatabaseId), 1);
+	pg_atomic_fetch_add_u32(ha_job_installs(MyDatabaseId), 1);
 }
 
 Datum

@@ -1,13 +1,13 @@
 /*
  * jobs.h: how a worker has a function run in another database.
  *
- * The monitor publishes the list of databases, and starts one short-lived job at a time (inspect/server/monitor). Each
+ * The scheduler publishes the list of databases, and starts one short-lived job at a time (scheduler.h). Each
  * client has one slot for its request and the reply, and never waits: it polls.
  */
-#ifndef HA_RUNTIME_SERVER_JOBS_H
-#define HA_RUNTIME_SERVER_JOBS_H
+#ifndef HA_JOBS_SERVER_JOBS_H
+#define HA_JOBS_SERVER_JOBS_H
 
-#include "runtime/server/shmem.h"
+#include "jobs/server/shmem.h"
 
 #include "lib/stringinfo.h"
 
@@ -33,6 +33,10 @@ extern char *ha_job_get_text(StringInfo message);
 /* The monitor's latest list. It stays unchanged until the next call. */
 extern const HaDatabaseList *ha_job_databases(void);
 extern const char *const ha_database_state_name[];
+
+/* In PG_CATCH of a job: ends the transaction, and returns the error's message in the context `caller`. */
+#define HA_JOB_ERROR_SIZE 128
+extern char *ha_job_catch_error(MemoryContext caller);
 
 /* CPU time of this process. */
 extern HaUs ha_job_cpu_us(void);

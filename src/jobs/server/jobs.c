@@ -3,15 +3,18 @@
  */
 #include "runtime/server/compat.h"
 
-#include "runtime/server/jobs.h"
+#include "jobs/server/jobs.h"
 
 #include <sys/resource.h>
 
+#include "access/xact.h"
 #include "common/clock.h"
 #include "libpq/pqformat.h"
 #include "mb/pg_wchar.h"
 #include "runtime/server/encoding.h"
+#include "runtime/server/words.h"
 #include "utils/builtins.h"
+#include "utils/timeout.h"
 
 #define REST_FACTOR 400
 #define CREDIT_US (HA_US_PER_MS * 1000 * 600)	 /* unused time can be spent later */
@@ -42,7 +45,7 @@ ha_job_finish(HaJobSlot *slot, HaJobState state, const char *data, size_t bytes)
 bool
 ha_job_post(HaJobClient client, Oid database, const char *name, const char *function, StringInfo request)
 {
-	HaJobSlot *slot = &ha_shmem->job[client];
+	HaJobSlot *slot = &ha_jobs_shmem->slot[client];
 
 	if (pg_atomic_read_u32(&slot->state) == HA_JOB_POSTED)
 		return false;
@@ -58,7 +61,7 @@ ha_job_post(HaJobClient client, Oid database, const char *name, const char *func
 HaJobState
 ha_job_reply(HaJobClient client, StringInfo reply)
 {
-	HaJobSlot *slot = &ha_shmem->job[client];
+	HaJobSlot *slot = &ha_jobs_shmem->slot[client];
 	HaJobState state = pg_atomic_read_u32(&slot->state);
 
 	pg_read_barrier();
@@ -90,11 +93,11 @@ ha_job_databases(void)
 {
 	static HaDatabaseList list;
 	static uint64 read_version = 0;
-	uint64 version = ha_shmem != NULL ? pg_atomic_read_u64(&ha_shmem->databases_box.version) : 0;
+	uint64 version = ha_shmem != NULL ? pg_atomic_read_u64(&ha_jobs_shmem->databases_box.version) : 0;
 
 	if (version == read_version)
 		return &list;
-	if (ha_box_read(&ha_shmem->databases_box, ha_shmem->databases, &list, sizeof(list)))
+	if (ha_box_read(&ha_jobs_shmem->databases_box, ha_jobs_shmem->databases, &list, sizeof(list)))
 		read_version = version;
 	else
 		memset(&list, 0, offsetof(HaDatabaseList, database));
@@ -121,4 +124,19 @@ ha_job_charge(HaUs *rested_us, HaUs cpu_us)
 	if (*rested_us != 0)
 		from_us = Max(from_us, *rested_us);
 	*rested_us = Min(from_us + cpu_us * REST_FACTOR * Max(shares, 1), now_us + REST_MAX_US);
+}
+
+char *
+ha_job_catch_error(MemoryContext caller)
+{
+	ErrorData *error;
+
+	MemoryContextSwitchTo(caller);
+	HOLD_INTERRUPTS();
+	disable_all_timeouts(false);
+	error = CopyErrorData();
+	FlushErrorState();
+	AbortCurrentTransaction();
+	RESUME_INTERRUPTS();
+	return ha_words_cut(error->message, HA_JOB_ERROR_SIZE);
 }

@@ -3,7 +3,7 @@
  */
 #include "runtime/server/compat.h"
 
-#include "runtime/server/job_queue.h"
+#include "jobs/server/job_queue.h"
 
 #include "common/clock.h"
 #include "utils/memutils.h"
@@ -44,7 +44,7 @@ advance(HaJobQueue *queue, int *next, const HaDatabase *database)
 bool
 ha_job_queue_update(HaJobQueue *queue)
 {
-	uint64 version = pg_atomic_read_u64(&ha_shmem->databases_box.version);
+	uint64 version = pg_atomic_read_u64(&ha_jobs_shmem->databases_box.version);
 	const HaDatabaseList *list = ha_job_databases();
 	MemoryContext caller;
 	List *targets = NIL;
@@ -83,7 +83,9 @@ ha_job_queue_next(const HaJobQueue *queue)
 	{
 		HaJobTarget *target = list_nth(queue->targets, i);
 
-		if (target->database.state == HA_DATABASE_WATCHED && Max(target->due_us, target->rested_us) < first_us)
+		if ((target->database.state == HA_DATABASE_WATCHED ||
+			 (target->database.state == HA_DATABASE_OUTDATED && queue->takes_outdated)) &&
+			Max(target->due_us, target->rested_us) < first_us)
 		{
 			first = target;
 			first_us = Max(target->due_us, target->rested_us);
@@ -115,7 +117,7 @@ ha_job_queue_reply(HaJobQueue *queue, StringInfo reply, bool *failed)
 		target->rested_us = ha_clock_boot_us() + RETRY_US;
 		return NULL;
 	}
-	ha_job_charge(&target->rested_us, ha_shmem->job[queue->client].cpu_us);
+	ha_job_charge(&target->rested_us, ha_jobs_shmem->slot[queue->client].cpu_us);
 	*failed = state == HA_JOB_FAILED;
 	return target;
 }

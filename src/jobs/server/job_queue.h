@@ -1,10 +1,10 @@
 /*
  * job_queue.h: what a client of jobs.h keeps for each database, and which one gets the next job.
  */
-#ifndef HA_RUNTIME_SERVER_JOB_QUEUE_H
-#define HA_RUNTIME_SERVER_JOB_QUEUE_H
+#ifndef HA_JOBS_SERVER_JOB_QUEUE_H
+#define HA_JOBS_SERVER_JOB_QUEUE_H
 
-#include "runtime/server/jobs.h"
+#include "jobs/server/jobs.h"
 
 #include "nodes/pg_list.h"
 
@@ -21,8 +21,9 @@ typedef struct HaJobQueue
 {
 	HaJobClient client;
 	const char *function;
-	List *targets;	 /* HaJobTarget: the other databases that have the extension, or may have it */
-	bool of_primary; /* as in HaDatabaseList */
+	bool takes_outdated; /* its jobs also run where the extension is too old to be watched */
+	List *targets;		 /* HaJobTarget: the other databases that have the extension, or may have it */
+	bool of_primary;	 /* as in HaDatabaseList */
 	HaJobTarget *running;
 	HaUs posted_us;
 	uint64 version;

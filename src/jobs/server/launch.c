@@ -1,16 +1,15 @@
 /*
- * monitor_launch.c: see monitor_launch.h.
+ * launch.c: see launch.h.
  */
 #include "runtime/server/compat.h"
 
-#include "inspect/server/monitor/monitor_launch.h"
+#include "jobs/server/launch.h"
 
 #include "access/genam.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/pg_database.h"
 #include "common/clock.h"
-#include "inspect/server/shmem.h"
 #include "postmaster/interrupt.h"
 #include "replication/server/lagring.h"
 #include "runtime/server/workers.h"
@@ -77,7 +76,7 @@ is_running(BackgroundWorkerHandle **handle)
 }
 
 const char *
-ha_monitor_launch(HaJob *job)
+ha_job_launch(HaJob *job)
 {
 	HaUs limit_us = ha_clock_boot_us() + LIMIT_US;
 	BackgroundWorkerHandle *handle;
@@ -87,7 +86,7 @@ ha_monitor_launch(HaJob *job)
 		return "an earlier job in this database cannot be ended";
 	if (!is_available(job->database))
 		return NULL;
-	handle = ha_workers_start(HA_WORKER_JOB, UInt32GetDatum(pg_atomic_read_u32(&ha_inspect_shmem->job_number)));
+	handle = ha_workers_start(HA_WORKER_JOB, UInt32GetDatum(pg_atomic_read_u32(&ha_jobs_shmem->job_number)));
 	if (handle == NULL)
 		return "there is no free background worker; raise max_worker_processes";
 	while (is_running(&handle))

@@ -1,0 +1,100 @@
+/*
+ * duty_job.c: the job that carries out the due duties of one database; see monitor.h.
+ *
+ * No duty waits: statement_timeout and lock_timeout stand over each. What it does is not counted by pg_stat_statements,
+ * whose housekeeping must not be made by us. The extension is asked for its version before anything of it is called.
+ */
+#include "runtime/server/compat.h"
+
+#include "inspect/server/monitor/monitor.h"
+
+#include "common/clock.h"
+#include "inspect/server/monitor/monitor_collect.h"
+#include "libpq/pqformat.h"
+#include "runtime/server/monitor_query.h"
+#include "runtime/server/sandbox.h"
+#include "utils/timestamp.h"
+
+#define LIMIT_MS 10000 /* of each duty */
+
+const char *const ha_duty_name[HA_DUTY_COUNT] = {
+#define NAME(duty, name, domain, collects, seconds) name,
+	HA_DUTY_LIST(NAME)
+#undef NAME
+};
+
+static const char *const domain_of[HA_DUTY_COUNT] = {
+#define DOMAIN(duty, name, domain, collects, seconds) domain,
+	HA_DUTY_LIST(DOMAIN)
+#undef DOMAIN
+};
+
+static const bool collects[HA_DUTY_COUNT] = {
+#define COLLECTS(duty, name, domain, collects, seconds) collects,
+	HA_DUTY_LIST(COLLECTS)
+#undef COLLECTS
+};
+
+/* Is our extension here, and does it have this function? */
+static bool
+is_here(const char *function)
+{
+	return ha_monitor_query("SELECT 1 FROM pg_catalog.pg_extension e"
+							" JOIN pg_catalog.pg_depend d ON d.refobjid = e.oid"
+							" JOIN pg_catalog.pg_proc p ON p.oid = d.objid"
+							" AND d.classid = 'pg_catalog.pg_proc'::pg_catalog.regclass"
+							" WHERE d.refclassid = 'pg_catalog.pg_extension'::pg_catalog.regclass AND d.deptype = 'e'"
+							" AND e.extname = 'pg_haops' AND p.proname = $1 AND p.pronargs = 0",
+							1, &function, LIMIT_MS) != NULL;
+}
+
+static HaDutyOutcome
+carry_out(HaDuty duty)
+{
+	char *take = psprintf("%s_take", domain_of[duty]);
+
+	if (!is_here(take))
+		return HA_DUTY_ABSENT;
+	(void) ha_monitor_query(psprintf("SELECT haops_internal.%s()", take), 0, NULL, LIMIT_MS);
+	if (collects[duty])
+		ha_monitor_collect(domain_of[duty], MyDatabaseId, LIMIT_MS);
+	return HA_DUTY_DONE;
+}
+
+/* The duty's report, whatever became of it. */
+static void
+run(HaDuty duty, HaDutyRun *report)
+{
+	MemoryContext before = CurrentMemoryContext;
+	HaUs began_us = ha_clock_now().mono_us;
+
+	memset(report, 0, sizeof(*report));
+	report->database = MyDatabaseId;
+	report->duty = duty;
+	report->began = GetCurrentTimestamp();
+	PG_TRY();
+	{
+		report->outcome = carry_out(duty);
+	}
+	PG_CATCH();
+	{
+		report->outcome = HA_DUTY_FAILED;
+		strlcpy(report->text, ha_job_catch_error(before), HA_DUTY_TEXT_SIZE);
+	}
+	PG_END_TRY();
+	report->took_ms = (int32) Min((ha_clock_now().mono_us - began_us) / HA_US_PER_MS, PG_INT32_MAX);
+}
+
+void
+ha_duty_job(StringInfo request, StringInfo reply)
+{
+	ha_rights_begin(InvalidOid, NULL); /* no code but that of superusers, until the process ends */
+	while (request->cursor < request->len)
+	{
+		HaDutyRun report;
+
+		CHECK_FOR_INTERRUPTS();
+		run((HaDuty) pq_getmsgbyte(request), &report);
+		appendBinaryStringInfo(reply, (const char *) &report, sizeof(report));
+	}
+}

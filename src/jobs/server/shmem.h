@@ -1,0 +1,102 @@
+/*
+ * shmem.h: the shared memory of this domain, by the rules of runtime/server/shmem.h.
+ */
+#ifndef HA_JOBS_SERVER_SHMEM_H
+#define HA_JOBS_SERVER_SHMEM_H
+
+#include "runtime/server/shmem.h"
+
+#define HA_JOB_BYTES 524288
+#define HA_DATABASES_MAX 4096
+#define HA_DATABASE_HASH_SIZE 1021
+
+/* Served in this order. */
+typedef enum HaJobClient
+{
+	HA_JOB_NAMES,
+	HA_JOB_RULES,
+	HA_JOB_METRICS,
+	HA_JOB_DUTIES,
+	HA_JOB_CLIENT_COUNT
+} HaJobClient;
+
+typedef enum HaJobState
+{
+	HA_JOB_GAVE_WAY, /* the database is being dropped, renamed or copied: try again later */
+	HA_JOB_POSTED,	 /* the slot belongs to the monitor; in all other states, to the client */
+	HA_JOB_DONE,
+	HA_JOB_FAILED
+} HaJobState;
+
+typedef struct HaJobSlot
+{
+	pg_atomic_uint32 state;
+	Oid database;
+	NameData name;
+	NameData function;
+	HaUs cpu_us;
+	uint32 bytes;
+	char data[HA_JOB_BYTES];
+} HaJobSlot;
+
+typedef enum HaDatabaseState
+{
+	HA_DATABASE_NOT_CHECKED,
+	HA_DATABASE_NO_EXTENSION,
+	HA_DATABASE_OUTDATED, /* the extension is too old to be watched */
+	HA_DATABASE_WATCHED
+} HaDatabaseState;
+
+typedef struct HaDatabase
+{
+	Oid oid;
+	HaDatabaseState state;
+	NameData name;
+	uint32 installs; /* see ha_job_installs() */
+} HaDatabase;
+
+/* All that accept connections, except templates, sorted by OID. */
+typedef struct HaDatabaseList
+{
+	bool of_primary; /* a standby notices CREATE EXTENSION late */
+	uint32 installed;
+	uint32 count;
+	HaDatabase database[HA_DATABASES_MAX];
+} HaDatabaseList;
+
+/* The order for a job, and its report: written by the scheduler before the job starts, by the job until it ends. */
+typedef struct HaJob
+{
+	Oid database;
+	HaJobClient client; /* whose request it runs; HA_JOB_CLIENT_COUNT = it only looks for the extension */
+	bool replied;
+	HaDatabaseState state;
+	bool needs_update; /* the extension is older than the library, which need not stop its jobs */
+	HaUs cpu_us;	   /* charged to one that took too long */
+} HaJob;
+
+typedef struct HaJobsShmem
+{
+	/* Written by the scheduler. */
+	HaBox databases_box;
+	HaDatabaseList databases[2];
+	HaJob job;
+	pg_atomic_uint32 job_number; /* grows with each job; a worker with another number has been given up */
+
+	HaJobSlot slot[HA_JOB_CLIENT_COUNT];
+
+	/* Written by backends, at the database's OID modulo the size. */
+	pg_atomic_uint32 installs[HA_DATABASE_HASH_SIZE];
+} HaJobsShmem;
+
+extern HaJobsShmem *ha_jobs_shmem;
+extern const HaShmemPart ha_jobs_shmem_part;
+
+/* Grows when the extension is created or updated in the database, or in one that shares the counter. */
+static inline pg_atomic_uint32 *
+ha_job_installs(Oid database)
+{
+	return &ha_jobs_shmem->installs[database % HA_DATABASE_HASH_SIZE];
+}
+
+#endif

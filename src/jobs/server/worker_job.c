@@ -1,0 +1,115 @@
+/*
+ * worker_job.c: the process of one job. It looks for the extension in its database, and runs a client's request.
+ */
+#include "runtime/server/compat.h"
+
+#include "access/htup_details.h"
+#include "access/xact.h"
+#include "catalog/pg_database.h"
+#include "jobs/server/jobs.h"
+#include "runtime/server/catalog_version.h"
+#include "runtime/server/guc_monitor.h"
+#include "runtime/server/workers.h"
+#include "storage/ipc.h"
+#include "tcop/tcopprot.h"
+#include "utils/memutils.h"
+#include "utils/syscache.h"
+
+static uint32 own_number;
+
+/* The job works on a copy of its order. One that has outlived its monitor, or was abandoned, must report nothing. */
+static void
+end_if_superseded(void)
+{
+	if (pg_atomic_read_u32(&ha_jobs_shmem->job_number) != own_number)
+		proc_exit(0);
+}
+
+static void
+publish(const HaJob *job)
+{
+	end_if_superseded();
+	ha_jobs_shmem->job = *job;
+}
+
+static void
+reply(HaJob *job, HaJobState state, const char *data, size_t bytes)
+{
+	HaJobSlot *slot = &ha_jobs_shmem->slot[job->client];
+
+	QueryCancelPending = false;
+	CHECK_FOR_INTERRUPTS();
+	job->replied = true;
+	publish(job);
+	slot->cpu_us = ha_job_cpu_us();
+	ha_job_finish(slot, state, data, bytes);
+}
+
+static void
+run_request(HaJob *job, const char *database)
+{
+	const HaJobSlot *slot = &ha_jobs_shmem->slot[job->client];
+	bool renamed = strcmp(database, NameStr(slot->name)) != 0;
+
+	PG_TRY();
+	{
+		HaJobFunction function = (HaJobFunction) load_external_function("pg_haops", NameStr(slot->function), true,
+																		NULL);
+		StringInfo request = makeStringInfo();
+		StringInfo result = makeStringInfo();
+
+		appendBinaryStringInfo(request, slot->data, (int) slot->bytes);
+		if (!renamed)
+			function(request, result);
+		reply(job, renamed ? HA_JOB_GAVE_WAY : HA_JOB_DONE, result->data, result->len);
+	}
+	PG_CATCH();
+	{
+		const char *message = ha_job_catch_error(TopMemoryContext);
+
+		reply(job, HA_JOB_FAILED, message, strlen(message));
+	}
+	PG_END_TRY();
+}
+
+static void
+check_database(HaJob *job, Name name)
+{
+	HeapTuple tuple;
+
+	StartTransactionCommand();
+	tuple = SearchSysCacheCopy1(DATABASEOID, ObjectIdGetDatum(MyDatabaseId));
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for database %u", MyDatabaseId);
+	*name = ((Form_pg_database) GETSTRUCT(tuple))->datname;
+	/* The owner's DROP DATABASE ... FORCE fails unless he may signal every process there. */
+	if (strcmp(NameStr(*name), ha_guc_database) != 0)
+		MyProc->roleId = ((Form_pg_database) GETSTRUCT(tuple))->datdba;
+	job->state = ha_catalog_version() == NULL ? HA_DATABASE_NO_EXTENSION :
+		ha_catalog_is_older_than("1.1")		  ? HA_DATABASE_OUTDATED :
+												HA_DATABASE_WATCHED;
+	job->needs_update = ha_catalog_is_older_than(HA_VERSION);
+	CommitTransactionCommand();
+}
+
+void
+ha_worker_job_main(Datum arg)
+{
+	static HaJob order;
+	HaJob *job = &order;
+	NameData database;
+
+	own_number = DatumGetUInt32(arg);
+	order = ha_jobs_shmem->job;
+	pg_read_barrier();
+	end_if_superseded();
+	pqsignal(SIGTERM, die);
+	BackgroundWorkerUnblockSignals();
+	ha_workers_visit(job->database, "500ms", 0);
+	ha_workers_begin_session("pg_haops monitor");
+	check_database(job, &database);
+	publish(job);
+	if (job->client != HA_JOB_CLIENT_COUNT)
+		run_request(job, NameStr(database));
+	proc_exit(0);
+}
