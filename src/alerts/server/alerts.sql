@@ -416,7 +416,7 @@ LANGUAGE plpgsql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
-	home text := current_setting('pg_haops.database', true);
+	home pg_catalog.text := current_setting('pg_haops.database', true);
 BEGIN
 	IF home <> current_database() AND current_setting('pg_haops.monitor', true) = 'on' THEN
 		RAISE WARNING 'alerts are kept in the database "%"', home
