@@ -319,11 +319,16 @@ replaceable(const HaEngine *engine)
 	return ha_readiness(&status, NULL) == HA_READINESS_READY;
 }
 
-/* Has the lead been with every member that may have it, this one too, and has each stalled a short while ago? */
+/*
+ * Has the lead gone from this member to every other that may have it, and has each stalled a short while ago? A stall
+ * of its own counts only if another member's has followed: else it may be the one that still lasts.
+ */
 static bool
 all_have_stalled(const HaEngine *engine)
 {
 	const HaConfig *config = &ha_engine_node(engine)->hard.config;
+	HaId self = ha_engine_node(engine)->hard.id;
+	bool stalled_before = false;
 	HaSet sound = 0;
 
 	for (HaSet rest = ha_config_data(config); rest != 0; rest &= rest - 1)
@@ -332,8 +337,12 @@ all_have_stalled(const HaEngine *engine)
 	{
 		const HaEventRecord *event = ha_engine_event(engine, i);
 
-		if (event->code == HA_EV_STUCK && llabs(ha_clock_wall_us() - event->key.wall_us) < STALL_MEMORY_US)
-			sound &= ~ha_set_of(event->key.origin);
+		if (event->code != HA_EV_STUCK || llabs(ha_clock_wall_us() - event->key.wall_us) >= STALL_MEMORY_US)
+			continue;
+		if (event->key.origin == self)
+			stalled_before = true;
+		else
+			sound &= ~(ha_set_of(event->key.origin) | (stalled_before ? ha_set_of(self) : 0));
 	}
 	return sound == 0;
 }
