@@ -67,6 +67,7 @@ typedef struct HaCatalog
 	HaBackup *backup; /* by their ends in the WAL; those without a folder first */
 	json_t *drills;	  /* their notes, the oldest first */
 	bool sound_only;  /* plans pass over backups with bad pages */
+	bool strict;	  /* a gap ends a window even if the missing file may still be on its way */
 	json_t *listing;  /* of its stanza; NULL = it has none */
 } HaCatalog;
 
@@ -109,6 +110,9 @@ extern void ha_catalog_note_damage(const HaRepository *repository, HaLsn segment
 
 /* The time of the last commit before a position, if there is one in the last few segments; else 0. */
 extern int64_t ha_catalog_commit_before(const HaWalFolder *wal, HaLsn lsn);
+
+/* Is the first segment that the newest backup lacks one that the leader has not reported as archived yet? */
+extern bool ha_catalog_awaits_wal(const HaCatalog *catalog);
 
 /* ---- As data, with the columns of the views haops.backups and haops.restore_windows. The caller's ---- */
 

@@ -116,6 +116,14 @@ is_being_archived(const HaCatalog *catalog, const HaBackup *backup)
 		first_doubt(catalog, backup->start_lsn) >= catalog->wal.received;
 }
 
+bool
+ha_catalog_awaits_wal(const HaCatalog *catalog)
+{
+	const HaBackup *newest = ha_catalog_newest(catalog, false);
+
+	return newest != NULL && is_being_archived(catalog, newest);
+}
+
 json_t *
 ha_catalog_read_windows(const HaCatalog *catalog, HaFault *passing)
 {
@@ -138,7 +146,7 @@ ha_catalog_read_windows(const HaCatalog *catalog, HaFault *passing)
 		covered = find_tail(catalog, backup, &tail, &fault) ? UINT64_MAX : tail.end;
 		if (covered != UINT64_MAX && !fault.lasting)
 			*passing = fault;
-		if (is_being_archived(catalog, backup))
+		if (!catalog->strict && is_being_archived(catalog, backup))
 			covered = UINT64_MAX;
 		ha_json_set_time(row, "from_time", backup->ended_us);
 		ha_json_set_time(row, "to_time", tail.commit_us > backup->ended_us ? tail.commit_us : backup->ended_us);

@@ -13,10 +13,12 @@
 #include "common/files.h"
 #include "common/clock.h"
 #include "common/moment.h"
+#include "common/process.h"
 #include "cli/tools/stanza_options.h"
 #include "backup/pgbackrest/pgbackrest.h"
 
 #define DRILLS_SHOWN 5
+#define GAP_WAIT_US (10 * HA_SECOND_US)
 
 static struct
 {
@@ -106,15 +108,46 @@ show(const json_t *backups, const json_t *windows, const json_t *drills)
 	}
 }
 
+static bool
+reaches_present(const json_t *windows)
+{
+	size_t count = json_array_size(windows);
+
+	return count > 0 && ha_json_text(json_array_get(windows, count - 1), "end_reason")[0] == '\0';
+}
+
+/*
+ * The answer must be the one that a restore would give, so every gap counts. Parallel archiving leaves gaps that close
+ * by themselves, and these get a moment to do so. Returns NULL with a fault.
+ */
+static json_t *
+read_settled_windows(HaCatalog *catalog, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + GAP_WAIT_US;
+
+	for (;;)
+	{
+		json_t *windows;
+
+		catalog->strict = true;
+		windows = ha_catalog_windows(catalog);
+		if (reaches_present(windows) || !ha_catalog_awaits_wal(catalog) || ha_clock_now().mono_us >= until_us ||
+			!ha_process_pause(HA_SECOND_US))
+			return windows;
+		json_decref(windows);
+		ha_catalog_close(catalog);
+		if (!ha_catalog_open(catalog, &repository, fault))
+			return NULL;
+	}
+}
+
 static HaExit
-show_catalog(const HaCatalog *catalog)
+show_catalog(const HaCatalog *catalog, json_t *windows)
 {
 	json_t *backups = ha_catalog_backups(catalog);
-	json_t *windows = ha_catalog_windows(catalog);
 	json_t *all = json_pack("{ss so so sO}", "cluster", repository.name, "backups", backups, "restore_windows", windows,
 							"drills", catalog->drills);
-	size_t count = json_array_size(windows);
-	bool well = count > 0 && ha_json_text(json_array_get(windows, count - 1), "end_reason")[0] == '\0';
+	bool well = reaches_present(windows);
 
 	for (int i = 0; i < catalog->count; i++)
 		well = well && catalog->backup[i].state != HA_BACKUP_DAMAGED;
@@ -246,6 +279,7 @@ ha_cmd_backups(int argc, char **argv)
 {
 	HaFault fault = {.text = ""};
 	HaCatalog catalog = {0};
+	json_t *windows = NULL;
 	HaExit code;
 	int operand;
 	bool well = true;
@@ -266,8 +300,9 @@ ha_cmd_backups(int argc, char **argv)
 		ha_catalog_close(&catalog);
 	}
 	ok = ok && ha_catalog_open(&catalog, &repository, &fault) &&
-		(given.commits == NULL || list_commits(&catalog, &fault));
-	code = !ok ? ha_command_fail(&command, &fault) : given.commits != NULL ? HA_EXIT_OK : show_catalog(&catalog);
+		(given.commits != NULL ? list_commits(&catalog, &fault) :
+								 (windows = read_settled_windows(&catalog, &fault)) != NULL);
+	code = !ok ? ha_command_fail(&command, &fault) : windows == NULL ? HA_EXIT_OK : show_catalog(&catalog, windows);
 	ha_catalog_close(&catalog);
 	return code == HA_EXIT_OK && !well ? HA_EXIT_UNHEALTHY : code;
 }

@@ -95,6 +95,15 @@ without(archived($segment[2]), sub {
 	like($backup->ask_at($late, $rows), qr/^refused/, 'so is a time after it');
 	is($backup->ask_at($early, $rows), 'early', 'but not a time before it');
 });
+
+# The backup server is stopped, so it has not heard that these two were archived.
+my @unreported = map { archive_all() } 1 .. 2;
+without(archived($unreported[0]), sub {
+	my ($code, $said) = $backup->run('backups');
+
+	is($code, 3, 'a gap after the last report of the leader is a hole, as it is for a restore');
+	like($said, qr/$unreported[0]/, 'and the missing file is named');
+});
 without("$base/pg_data/$table.lz4", sub { fails('a file is missing', qr/\Q$table\E|damaged/) });
 is(($backup->run('backups', '--verify'))[0], 0, 'repaired, all is well again');
 is($backup->ask_at('latest', $rows), 'both', 'and is restored');
