@@ -23,7 +23,8 @@ API_SQL = runtime/server/00_header runtime/server/10_schema cluster/server/clust
 	inspect/server/message_catalog inspect/server/message \
 	inspect/server/monitor/monitor inspect/server/settings inspect/server/remedy inspect/server/locks/locks \
 	inspect/server/bloat/bloat inspect/server/indexes/indexes inspect/server/indexes/foreign_keys \
-	inspect/server/indexes/index_usage inspect/server/replication inspect/server/statements \
+	inspect/server/indexes/index_samples inspect/server/indexes/index_usage \
+	inspect/server/replication inspect/server/statements \
 	$(addprefix inspect/server/history/,history statement_history lock_history) \
 	inspect/server/explain/explain inspect/server/tables inspect/server/health inspect/server/sequences \
 	inspect/server/monitor/samples inspect/server/vacuum inspect/server/logical inspect/server/inspect_objects \
@@ -169,6 +170,9 @@ build/released_rules.sql: $(RELEASED)/rules
 
 pg_haops--$(HA_VERSION).sql: $(SQL_INPUTS)
 	$(EXPAND_SQL) $(call sql_parts,$(API_SQL)) >$@
+
+# The library contains the install script.
+build/server/runtime/server/embedded/script.o: pg_haops--$(HA_VERSION).sql
 
 pg_haops--$(LAST_VERSION)--$(HA_VERSION).sql: $(SQL_INPUTS) $(call sql_parts,$(UPDATE_BEFORE) $(UPDATE_AFTER)) \
 	src/upgrade/server/update.sed

@@ -61,8 +61,6 @@ ha_versions_are_mixed(const HaVersions *versions, const HaConfig *config, char *
 static bool
 applies(HaExtensionAction action, const HaDatabase *database)
 {
-	if (action == HA_EXTENSION_CHECK_WATCHED)
-		return database->allows_connections && !database->is_template;
 	return action != HA_EXTENSION_INSTALL || database->allows_connections;
 }
 
@@ -131,7 +129,6 @@ visit_leader(HaReach *reach, const HaStatus *leader, HaExtensionAction action, H
 			 HaFault *fault)
 {
 	static const char *const requests[] = {[HA_EXTENSION_CHECK] = HA_SCHEMA_CHECK,
-										   [HA_EXTENSION_CHECK_WATCHED] = HA_SCHEMA_CHECK,
 										   [HA_EXTENSION_UPDATE] = HA_SCHEMA_UPDATE,
 										   [HA_EXTENSION_INSTALL] = HA_SCHEMA_INSTALL};
 	static char result[HA_SCHEMA_RESULT_SIZE];

@@ -23,7 +23,6 @@ extern bool ha_versions_are_mixed(const HaVersions *versions, const HaConfig *co
 typedef enum HaExtensionAction
 {
 	HA_EXTENSION_CHECK,
-	HA_EXTENSION_CHECK_WATCHED, /* only databases that take connections, and are no templates */
 	HA_EXTENSION_UPDATE,
 	HA_EXTENSION_INSTALL /* or update, in the databases that take connections */
 } HaExtensionAction;

@@ -37,6 +37,7 @@
 #define HA_SCHEMA_RESULT_SIZE 65536
 #define HA_SCHEMA_UPDATE_LIMIT_MS 600000
 
+#define HA_SCHEMA_HOME_SQL "SELECT coalesce(current_setting('pg_haops.database', true), current_database())"
 #define HA_SCHEMA_VERSION_SQL "SELECT extversion FROM pg_extension WHERE extname = 'pg_haops'"
 #define HA_SCHEMA_UPDATE_SQL "ALTER EXTENSION pg_haops UPDATE TO '" HA_VERSION "'"
 

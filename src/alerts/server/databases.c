@@ -7,6 +7,7 @@
 
 #include "access/xact.h"
 #include "alerts/server/rule_job.h"
+#include "alerts/server/schedule.h"
 #include "common/clock.h"
 #include "runtime/server/guc_monitor.h"
 #include "jobs/server/job_queue.h"
@@ -14,7 +15,6 @@
 #include "utils/memutils.h"
 #include "runtime/server/monitor_query.h"
 
-#define RETRY_US (15000 * HA_US_PER_MS)
 #define OVERDUE_US (600000 * HA_US_PER_MS)
 #define SUMMARY_US (15000 * HA_US_PER_MS)
 #define LABEL_SIZE (NAMEDATALEN + 32)
@@ -23,12 +23,9 @@
 typedef struct RuleState
 {
 	char name[NAMEDATALEN];
-	char definition[NAMEDATALEN];
-	int64 changed_us;
 	const HaRule *rule; /* valid for one turn */
-	HaUs due_us;
-	HaUs retry_us; /* 0 unless the last evaluation failed */
-	int position;  /* in the request under way, from 1; 0 = not in it */
+	HaRuleSchedule schedule;
+	bool posted; /* the request under way has this version of the rule */
 	char *why;
 } RuleState;
 
@@ -90,8 +87,7 @@ find_state(const HaJobTarget *target, const HaRule *rule)
 	{
 		RuleState *state = lfirst(cell);
 
-		if (strcmp(state->name, rule->name) == 0 && state->changed_us == rule->changed_us &&
-			strcmp(state->definition, rule->definition) == 0)
+		if (strcmp(state->name, rule->name) == 0)
 			return state;
 	}
 	return NULL;
@@ -118,14 +114,16 @@ update_states(HaJobTarget *target, const char *database, List *rules)
 		{
 			state = palloc0(sizeof(RuleState));
 			strlcpy(state->name, rule->name, sizeof(state->name));
-			strlcpy(state->definition, rule->definition, sizeof(state->definition));
-			state->changed_us = rule->changed_us;
+		}
+		if (ha_rule_schedule_follow(&state->schedule, rule))
+		{
+			state->posted = false;
 			target->rested_us = summary_due_us = 0;
 		}
 		state->rule = rule;
 		states = lappend(states, state);
 		target->data = list_delete_ptr(target->data, state);
-		target->due_us = Min(target->due_us, state->due_us);
+		target->due_us = Min(target->due_us, state->schedule.due_us);
 	}
 	foreach (cell, (List *) target->data)
 	{
@@ -138,15 +136,14 @@ update_states(HaJobTarget *target, const char *database, List *rules)
 }
 
 static void
-record(const HaJobTarget *target, RuleState *state, const HaOutcome *outcome)
+record(const HaJobTarget *target, RuleState *state, const HaOutcome *outcome, HaUs began_us)
 {
 	char *why = outcome->why != NULL ? MemoryContextStrdup(target->memory, outcome->why) : NULL;
 
 	if (state->why != NULL)
 		pfree(state->why);
 	state->why = why;
-	state->retry_us = outcome->known ? 0 : Min(Max(2 * state->retry_us, RETRY_US), state->rule->every_us);
-	state->due_us = queue.posted_us + (outcome->known ? state->rule->every_us : state->retry_us);
+	ha_rule_schedule_record(&state->schedule, state->rule, outcome->known, began_us, 0);
 }
 
 void
@@ -159,7 +156,7 @@ ha_databases_forget(void)
 	foreach (target, queue.targets)
 	{
 		foreach (state, (List *) ((HaJobTarget *) lfirst(target))->data)
-			((RuleState *) lfirst(state))->due_us = 0;
+			((RuleState *) lfirst(state))->schedule.due_us = 0;
 	}
 }
 
@@ -170,18 +167,17 @@ static void
 post(HaJobTarget *target)
 {
 	StringInfo request = makeStringInfo();
-	int count = 0;
 	ListCell *cell;
 
 	foreach (cell, (List *) target->data)
 	{
 		RuleState *state = lfirst(cell);
 
-		state->position = state->due_us - state->rule->every_us / 4 <= ha_clock_boot_us() ? ++count : 0;
-		if (state->position != 0)
+		state->posted = state->schedule.due_us - state->rule->every_us / 4 <= ha_clock_boot_us();
+		if (state->posted)
 			ha_rule_job_put_rule(request, state->rule);
 	}
-	if (count > 0)
+	if (request->len > 0)
 		ha_job_queue_post(&queue, target, request);
 }
 
@@ -189,31 +185,28 @@ post(HaJobTarget *target)
 static List *
 read_reply(HaJobTarget *target, StringInfo reply, bool failed)
 {
-	List *outcomes = NIL;
+	List *reported = failed ? NIL : ha_rule_job_get_results(reply);
 	List *results = NIL;
 	ListCell *cell;
 
-	while (!failed && reply->cursor < reply->len)
-	{
-		outcomes = lappend(outcomes, palloc0(sizeof(HaOutcome)));
-		ha_rule_job_get_outcome(reply, llast(outcomes));
-	}
 	foreach (cell, (List *) target->data)
 	{
 		RuleState *state = lfirst(cell);
 		HaResult *result;
 
-		if (state->position == 0)
+		if (!state->posted)
 			continue;
 		result = palloc(sizeof(HaResult));
 		*result = (HaResult){.rule = state->rule, .database = label_of(target)};
-		if (outcomes == NIL)
-			result->outcome.why = ha_words_cut(reply->data, reply->len + 1);
-		else
-			result->outcome = *(HaOutcome *) list_nth(outcomes, state->position - 1);
+		result->outcome.why = failed ? ha_words_cut(reply->data, reply->len + 1) : "the job gave no result for it";
+		for (int i = 0; i < list_length(reported); i++)
+		{
+			if (ha_outcome_is_of(list_nth(reported, i), state->rule))
+				result->outcome = ((HaReported *) list_nth(reported, i))->outcome;
+		}
 		for (uint32 i = 0; i < result->outcome.count; i++)
 			ha_finding_add_labels(state->rule, &result->outcome.finding[i], result->database);
-		record(target, state, &result->outcome);
+		record(target, state, &result->outcome, queue.posted_us);
 		results = lappend(results, result);
 	}
 	return results;
@@ -268,12 +261,12 @@ summary_of(const HaRule *rule)
 		const HaJobTarget *target = i < 0 ? &home : list_nth(queue.targets, i);
 		const RuleState *state = find_state(target, rule);
 
-		if (state == NULL || target->database.state == HA_DATABASE_OUTDATED)
+		if (state == NULL)
 			continue;
 		covers = true;
-		evaluated |= state->due_us != 0;
-		outcome->known = state->retry_us == 0;
-		if (state->why != NULL && (outcome->why == NULL || !outcome->known))
+		evaluated |= state->schedule.due_us != 0;
+		outcome->known = state->schedule.retry_us == 0;
+		if (state->schedule.due_us != 0 && state->why != NULL && (outcome->why == NULL || !outcome->known))
 			outcome->why = i < 0 ? state->why : psprintf("%s (database %s)", state->why, label_of(target));
 	}
 	if (!covers && queue.of_primary)
@@ -301,7 +294,7 @@ ha_databases_summarize(List *rules, List *results)
 		else
 			summary_due_us = 0;
 		if (state != NULL)
-			record(&home, state, &result->outcome);
+			record(&home, state, &result->outcome, ha_clock_boot_us());
 	}
 	if (ha_clock_boot_us() < summary_due_us)
 		return summaries;

@@ -43,10 +43,9 @@ compares_as_other(Node *node, Oid *type)
 }
 
 char *
-ha_alert_doubt(SPIPlanPtr plan)
+ha_alert_doubt(SPIPlanPtr plan, const char *query)
 {
 	const CachedPlanSource *source = linitial(SPI_plan_get_plan_sources(plan));
-	const char *query = source->query_string;
 	const char *own = strcasestr(query, "_setting") != NULL ? ha_workers_own_setting(query) : NULL;
 	Oid type;
 	ListCell *cell;

@@ -11,6 +11,6 @@
 #define HA_RULE_EVALUATOR "haops_alerts"
 
 /* For the plan of one query: the cause and the way out, palloc'd; NULL: none is known. */
-extern char *ha_alert_doubt(SPIPlanPtr plan);
+extern char *ha_alert_doubt(SPIPlanPtr plan, const char *query);
 
 #endif

@@ -9,7 +9,9 @@
 #include "alerts/server/shmem.h"
 #include "common/clock.h"
 #include "alerts/server/book.h"
+#include "alerts/server/outcome.h"
 #include "alerts/server/runs.h"
+#include "alerts/server/schedule.h"
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/shmem.h"
 #include "utils/hsearch.h"
@@ -24,9 +26,6 @@
 /* A rule rests for so many times as long as it took: it can't keep the others waiting for most of the time. */
 #define REST_TIMES 9
 
-/* A rule that has failed, perhaps at a passing lock, is tried again after so long, then ever less often. */
-#define RETRY_US (15000 * HA_US_PER_MS)
-
 /* The plan of a rarer rule is not worth its memory. */
 #define KEEP_PLAN_US (60000 * HA_US_PER_MS)
 
@@ -34,13 +33,8 @@
 typedef struct Kept
 {
 	char name[NAMEDATALEN]; /* the key */
-	char *definition;		/* of the plan */
-	int64 changed_us;		/* of the rule that was seen last */
+	HaRuleSchedule schedule;
 	SPIPlanPtr plan;
-	HaUs due_us;	/* 0 = now */
-	HaUs began_us;	/* of its last evaluation */
-	HaUs rested_us; /* when it has rested enough after that */
-	HaUs retry_us;	/* time to the next try; 0 = it has not failed */
 	HaUs at_us;		/* when its result was published; 0 = not yet */
 	char *observed; /* its result as JSON; NULL = none is kept */
 	uint32 seen;	/* last turn in which the rule existed */
@@ -83,32 +77,19 @@ drop_plan(Kept *entry)
 	if (entry->plan != NULL)
 		SPI_freeplan(entry->plan);
 	entry->plan = NULL;
-	drop_text(&entry->definition);
-}
-
-static HaUs
-next_due_us(const Kept *entry, const HaRule *rule)
-{
-	return Max(entry->began_us + (entry->retry_us != 0 ? entry->retry_us : rule->every_us), entry->rested_us);
 }
 
 /* A changed rule is evaluated at once, with a new plan. */
 static void
 fit(Kept *entry, const HaRule *rule)
 {
+	if (strcmp(entry->schedule.definition, rule->definition) != 0)
+	{
+		drop_plan(entry);
+		drop_text(&entry->observed);
+	}
+	(void) ha_rule_schedule_follow(&entry->schedule, rule);
 	entry->seen = turn_number;
-	if (entry->due_us != 0)
-		entry->due_us = next_due_us(entry, rule);
-	/* It may have been disabled for a moment: not here, but for the alerts worker, which has then closed its alerts. */
-	if (entry->changed_us != rule->changed_us)
-		entry->retry_us = entry->rested_us = entry->began_us = entry->due_us = 0;
-	entry->changed_us = rule->changed_us;
-	if (entry->definition != NULL && strcmp(entry->definition, rule->definition) == 0)
-		return;
-	drop_plan(entry);
-	drop_text(&entry->observed);
-	entry->definition = MemoryContextStrdup(TopMemoryContext, rule->definition);
-	entry->due_us = 0;
 }
 
 /* Forgets rules that do not exist any more. */
@@ -142,25 +123,12 @@ ha_eval_all_due(void)
 	hash_seq_init(&seq, kept);
 	while ((entry = hash_seq_search(&seq)) != NULL)
 	{
-		entry->due_us = 0;
+		entry->schedule.due_us = 0;
 		drop_text(&entry->observed);
 	}
 }
 
 /* ---- Evaluating ---- */
-
-/* The labels of a row that is no alert are nobody's business. */
-static void
-add_row(StringInfo json, const HaFinding *finding)
-{
-	appendStringInfoString(json, json->data[json->len - 1] == '[' ? "{" : ",{");
-	ha_book_json(json, "value", finding->value);
-	appendStringInfo(json, ",\"key\":" INT64_FORMAT ",\"level\":%d,\"since_us\":" INT64_FORMAT ",\"labels\":{",
-					 (int64) finding->key, (int) finding->level, finding->since_us);
-	for (uint32 i = 0; finding->level >= HA_LEVEL_LINGERS && i < finding->label_count; i++)
-		ha_book_json(json, finding->label[i].name, finding->label[i].value);
-	appendStringInfoString(json, "}}");
-}
 
 static void
 keep(Kept *entry, const HaOutcome *outcome)
@@ -168,20 +136,14 @@ keep(Kept *entry, const HaOutcome *outcome)
 	StringInfoData json;
 
 	initStringInfo(&json);
-	appendStringInfoString(&json, ",\"rows\":[");
-	for (uint32 i = 0; i < outcome->count; i++)
-		add_row(&json, &outcome->finding[i]);
-	appendStringInfo(&json, "],\"known\":%s,\"partial\":%s", outcome->known ? "true" : "false",
-					 outcome->partial ? "true" : "false");
-	ha_book_json(&json, "why", outcome->why);
-	ha_book_json(&json, "definition", entry->definition);
+	ha_outcome_write(&json, outcome, entry->schedule.definition);
 	drop_text(&entry->observed);
 	entry->observed = MemoryContextStrdup(TopMemoryContext, json.data);
 	entry->at_us = 0;
 	pfree(json.data);
 }
 
-static void
+static bool
 evaluate(const HaRule *rule, Kept *entry)
 {
 	HaOutcome outcome = {.why = ha_runs_stuck(rule->name)};
@@ -200,21 +162,18 @@ evaluate(const HaRule *rule, Kept *entry)
 		LockReleaseAll(USER_LOCKMETHOD, true); /* advisory locks, which outlive a transaction */
 		ha_runs_end();
 	}
-	entry->retry_us = outcome.known ? 0 : Min(Max(2 * entry->retry_us, RETRY_US), rule->every_us);
 	keep(entry, &outcome);
-	if (rule->every_us > KEEP_PLAN_US && entry->plan != NULL)
-	{
-		SPI_freeplan(entry->plan);
-		entry->plan = NULL;
-	}
+	if (rule->every_us > KEEP_PLAN_US)
+		drop_plan(entry);
+	return outcome.known;
 }
 
 /* Who has been due for longest comes first, so that slow rules don't keep the others out. */
 static int
 by_due(const ListCell *a, const ListCell *b)
 {
-	HaUs due_a = kept_of(((const HaRule *) lfirst(a))->name)->due_us;
-	HaUs due_b = kept_of(((const HaRule *) lfirst(b))->name)->due_us;
+	HaUs due_a = kept_of(((const HaRule *) lfirst(a))->name)->schedule.due_us;
+	HaUs due_b = kept_of(((const HaRule *) lfirst(b))->name)->schedule.due_us;
 
 	return (due_a > due_b) - (due_a < due_b);
 }
@@ -240,18 +199,16 @@ ha_eval_due(List *rules, bool leads, HaUs *wait_us)
 		if (rule->place == (leads ? HA_RULE_STANDBYS : HA_RULE_LEADER) || !ha_rule_covers(rule, ha_guc_database))
 			continue;
 		/* Who is nearly due comes along: a cause must not be seen a moment after what it explains. */
-		if (entry->due_us <= now_us + (any && entry->rested_us <= now_us ? ALONG_US : 0) && now_us < until_us)
+		if (entry->schedule.due_us <= now_us + (any && entry->schedule.rested_us <= now_us ? ALONG_US : 0) &&
+			now_us < until_us)
 		{
-			HaUs end_us;
+			bool known = evaluate(rule, entry);
+			HaUs end_us = ha_clock_boot_us();
 
 			any = true;
-			evaluate(rule, entry);
-			end_us = ha_clock_boot_us();
-			entry->began_us = now_us;
-			entry->rested_us = end_us + (end_us - now_us) * REST_TIMES;
-			entry->due_us = next_due_us(entry, rule);
+			ha_rule_schedule_record(&entry->schedule, rule, known, now_us, end_us + (end_us - now_us) * REST_TIMES);
 		}
-		*wait_us = Min(*wait_us, Max(entry->due_us - ha_clock_boot_us(), 0));
+		*wait_us = Min(*wait_us, Max(entry->schedule.due_us - ha_clock_boot_us(), 0));
 	}
 	sweep();
 	return any;

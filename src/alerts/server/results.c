@@ -9,6 +9,7 @@
 #include "alerts/server/shmem.h"
 #include "catalog/pg_type_d.h"
 #include "alerts/server/book.h"
+#include "alerts/server/outcome.h"
 #include "alerts/server/part.h"
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/monitor_ask.h"
@@ -29,39 +30,18 @@
 static uint64 own_version = 0;			   /* of the results that were read last */
 static int64 seen_us[HA_ID_MAX + 1] = {0}; /* the newest result of each member, by its clock */
 
-static const char rows_query[] =
-	"SELECT o ->> 'rule', (o ->> 'known')::boolean, o ->> 'why',"
-	" ($1 ->> 'now_us')::bigint - (o ->> 'at_us')::bigint,"
-	" r.row ->> 'value', ARRAY(SELECT l.key FROM jsonb_each_text(r.row -> 'labels') l ORDER BY l.key),"
-	" ARRAY(SELECT coalesce(l.value, '') FROM jsonb_each_text(r.row -> 'labels') l ORDER BY l.key), r.row IS NOT NULL,"
-	" (o ->> 'at_us')::bigint, (o ->> 'partial')::boolean, (r.row ->> 'key')::bigint, (r.row ->> 'level')::bigint,"
-	" (r.row ->> 'since_us')::bigint, o ->> 'definition'"
-	" FROM jsonb_array_elements($1 -> 'results') o"
-	" LEFT JOIN LATERAL jsonb_array_elements(o -> 'rows') AS r (row) ON true"
-	" ORDER BY 9 DESC, 1 LIMIT 20000";
-
 /* ---- An answer ---- */
-
-/* Each worker reads the rules by itself, so the row may be of another version of its rule. */
-static bool
-is_of(const HaRule *rule, HeapTuple tuple, TupleDesc form)
-{
-	const char *definition = SPI_getvalue(tuple, form, 14);
-
-	return definition == NULL || strcmp(definition, rule->definition) == 0;
-}
 
 /* A rule that is newer than our list of them: the results are read again with a new list. */
 static bool
-is_new(List *rules, HeapTuple tuple, TupleDesc form)
+is_new(List *rules, const HaReported *reported)
 {
-	const char *name = SPI_getvalue(tuple, form, 1);
 	ListCell *cell;
 
 	foreach (cell, rules)
 	{
-		if (strcmp(((HaRule *) lfirst(cell))->name, name) == 0)
-			return !is_of(lfirst(cell), tuple, form);
+		if (ha_outcome_is_of(reported, lfirst(cell)))
+			return false;
 	}
 	return true;
 }
@@ -79,62 +59,21 @@ result_of(List *results, const char *rule)
 	return NULL;
 }
 
-static int64
-number_of(HeapTuple tuple, TupleDesc form, int column)
-{
-	bool null;
-
-	return DatumGetInt64(SPI_getbinval(tuple, form, column, &null));
-}
-
-static bool
-truth_of(HeapTuple tuple, TupleDesc form, int column)
-{
-	bool null;
-	Datum value = SPI_getbinval(tuple, form, column, &null);
-
-	return !null && DatumGetBool(value);
-}
-
-static void
-add_finding(HaOutcome *outcome, HeapTuple tuple, TupleDesc form)
-{
-	HaFinding *finding;
-
-	if (outcome->count == HA_RULE_FINDINGS_MAX)
-		return;
-	if (outcome->finding == NULL)
-		outcome->finding = palloc(sizeof(HaFinding) * HA_RULE_FINDINGS_MAX);
-	finding = &outcome->finding[outcome->count++];
-	*finding = (HaFinding){.value = SPI_getvalue(tuple, form, 5)};
-	finding->label_count = ha_words_labels(tuple, form, 6, 7, finding->label, HA_LABELS_MAX - 1);
-	finding->key = (uint64) number_of(tuple, form, 11);
-	finding->level = (HaLevel) number_of(tuple, form, 12);
-	finding->since_us = number_of(tuple, form, 13);
-}
-
-/* One row of an answer: an alert, or a rule without alerts. Drops the result when it was given before. */
+/* Drops the result when it was given before. */
 static List *
-take_row(List *results, HeapTuple tuple, TupleDesc form, int64 after_us)
+take_reported(List *results, const HaReported *reported, int64 after_us)
 {
-	char *name = SPI_getvalue(tuple, form, 1);
-	HaResult *result = name != NULL ? result_of(results, name) : NULL;
+	HaResult *result = result_of(results, reported->rule);
 
-	if (result == NULL || !is_of(result->rule, tuple, form))
+	if (result == NULL || !ha_outcome_is_of(reported, result->rule))
 		return results;
 	result->answered = true;
-	if (number_of(tuple, form, 4) > Max(result->rule->every_us * FRESH_INTERVALS, FRESH_MIN_US))
-	{
+	if (reported->age_us > Max(result->rule->every_us * FRESH_INTERVALS, FRESH_MIN_US))
 		result->outcome.why = pstrdup("it was not evaluated there for a while");
-		return results;
-	}
-	if (number_of(tuple, form, 9) <= after_us)
+	else if (reported->at_us <= after_us)
 		return list_delete_ptr(results, result);
-	result->outcome.known = truth_of(tuple, form, 2);
-	result->outcome.partial = truth_of(tuple, form, 10);
-	result->outcome.why = SPI_getvalue(tuple, form, 3);
-	if (truth_of(tuple, form, 8))
-		add_finding(&result->outcome, tuple, form);
+	else
+		result->outcome = reported->outcome;
 	return results;
 }
 
@@ -142,27 +81,16 @@ take_row(List *results, HeapTuple tuple, TupleDesc form, int64 after_us)
 static List *
 take_answer(List *rules, List *results, const char *answer, int64 *seen)
 {
+	List *all = ha_outcome_read(answer);
+	int64 newest_us = all != NIL ? ((HaReported *) linitial(all))->at_us : 0;
 	bool new = false;
-	MemoryContext caller = CurrentMemoryContext;
-	int64 newest_us = 0;
-	Datum value;
+	ListCell *cell;
 
-	ha_monitor_begin();
-	PushActiveSnapshot(GetTransactionSnapshot());
-	value = DirectFunctionCall1(jsonb_in, CStringGetDatum(answer));
-	SPI_connect();
-	if (SPI_execute_plan(ha_monitor_plan(rows_query, 1, JSONBOID), &value, NULL, true, 0) != SPI_OK_SELECT)
-		elog(ERROR, "a member's answer can't be read");
-	MemoryContextSwitchTo(caller);
-	if (SPI_processed > 0)
-		newest_us = number_of(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 9);
-	for (uint64 i = 0; i < SPI_processed; i++)
-		new = new || is_new(rules, SPI_tuptable->vals[i], SPI_tuptable->tupdesc);
-	for (uint64 i = 0; i < SPI_processed; i++)
-		results = take_row(results, SPI_tuptable->vals[i], SPI_tuptable->tupdesc, newest_us < *seen ? 0 : *seen);
-	SPI_finish();
-	PopActiveSnapshot();
-	MemoryContextSwitchTo(caller);
+	foreach (cell, all)
+	{
+		new = new || is_new(rules, lfirst(cell));
+		results = take_reported(results, lfirst(cell), newest_us < *seen ? 0 : *seen);
+	}
 	if (new)
 	{
 		ha_alert_forget_rules();

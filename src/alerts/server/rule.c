@@ -15,6 +15,7 @@
 #include "commands/dbcommands.h"
 #include "common/clock.h"
 #include "common/pure/foreign_message.h"
+#include "jobs/server/jobs.h"
 #include "mb/pg_wchar.h"
 #include "alerts/server/doubt.h"
 #include "notify/pure/card.h"
@@ -228,11 +229,17 @@ ha_rule_load(const char *name)
 
 /* ---- The query ---- */
 
+static const char *
+text_to_run(const HaRule *rule)
+{
+	return rule->expanded != NULL ? rule->expanded : rule->query;
+}
+
 /* Plans the query; raises an error when it can't be a rule's. */
 static SPIPlanPtr
 prepare(const HaRule *rule)
 {
-	SPIPlanPtr plan = SPI_prepare(rule->query, 0, NULL);
+	SPIPlanPtr plan = SPI_prepare(text_to_run(rule), 0, NULL);
 	CachedPlanSource *source;
 
 	if (plan == NULL)
@@ -315,7 +322,7 @@ run(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome, MemoryContext call
 
 	ha_limit_begin(HA_RULE_LIMIT_MS);
 	evaluator = evaluator_of(rule);
-	missing = ha_rights_missing(rule->query, evaluator);
+	missing = ha_rights_missing(text_to_run(rule), evaluator);
 	if (missing != NULL)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg(HA_RULE_EVALUATOR " may not read all that the rule needs: %s", missing));
@@ -337,7 +344,7 @@ run(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome, MemoryContext call
 	if (outcome != NULL)
 		ha_finding_collect(rule, outcome);
 	if (outcome != NULL && outcome->why == NULL)
-		outcome->why = ha_alert_doubt(*plan);
+		outcome->why = ha_alert_doubt(*plan, rule->query);
 	SPI_finish();
 	SetUserIdAndSecContext(user, context);
 }
@@ -352,7 +359,7 @@ run_apart(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome)
 	int limits = ha_limit_depth();
 
 	BeginInternalSubTransaction(NULL);
-	ha_rights_begin(rule->owner != NULL ? get_role_oid(rule->owner, true) : InvalidOid, rule->query);
+	ha_rights_begin(rule->owner != NULL ? get_role_oid(rule->owner, true) : InvalidOid, text_to_run(rule));
 	PG_TRY();
 	{
 		run(rule, plan, outcome, caller);
@@ -399,7 +406,7 @@ ha_rule_check(const char *query, bool compares, HaWords identified_by)
 	rule.owner = GetUserNameFromId(GetUserId(), false);
 	(void) evaluator_of(&rule);
 	error = run_apart(&rule, &plan, NULL);
-	blindness = plan != NULL ? ha_alert_doubt(plan) : NULL;
+	blindness = plan != NULL ? ha_alert_doubt(plan, query) : NULL;
 	if (plan != NULL && identified_by.word == NULL)
 		unsteady = ha_finding_unsteady(((CachedPlanSource *) linitial(SPI_plan_get_plan_sources(plan)))->resultDesc);
 	if (plan != NULL)
@@ -822,10 +829,19 @@ is_spoiled(const HaRule *rule, const char *name, const char *value)
 	return strlen(value) + MAX_MULTIBYTE_CHAR_LEN >= HA_FINDING_SIZE(label[0].value) || strcmp(bytes, value) != 0;
 }
 
-/* Where the rule did not run, the database's owner may have made a schema of our name. He also chooses its name. */
+/*
+ * Where the rule did not run, or the extension is missing, the database's owner may have made a schema of our name. He
+ * also chooses the database's name.
+ */
 static char *
 with_database(const HaRule *rule, const char *remedy, const char *database)
 {
+	const HaDatabase *place = rule->databases.count > 0 ? ha_job_database(database) : NULL;
+
+	if (place != NULL && place->state < HA_DATABASE_VERSION_1_1)
+		return psprintf("-- in a shell: pg_haops report%s%s",
+						quote_identifier(database) == database ? " --database " : "",
+						quote_identifier(database) == database ? database : "");
 	if (rule->databases.count > 0 && quote_identifier(database) != database)
 		return psprintf("%s -- in that database", remedy);
 	return psprintf("%s -- psql -d %s", remedy, rule->databases.count > 0 ? database : ha_guc_database);

@@ -34,7 +34,8 @@ typedef struct HaRule
 {
 	char *name;
 	char *query;
-	char *comparison; /* NULL: each row is an alert */
+	const char *expanded; /* what runs in its place in a database without the extension; NULL: the query itself */
+	char *comparison;	  /* NULL: each row is an alert */
 	double threshold;
 	double critical_threshold; /* NaN: none */
 	double end_threshold;	   /* NaN: none */

@@ -6,16 +6,16 @@
 #include "alerts/server/rule_job.h"
 
 #include "access/xact.h"
+#include "alerts/server/book.h"
 #include "libpq/pqformat.h"
 #include "mb/pg_wchar.h"
 #include "jobs/server/jobs.h"
+#include "runtime/server/embedded/embedded.h"
 #include "runtime/server/monitor_query.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/memutils.h"
 #include "utils/snapmgr.h"
-
-/* Leaves room for the failures of the remaining rules. */
-#define FINDINGS_BYTES_MAX (HA_JOB_BYTES - 65536)
 
 void
 ha_rule_job_put_rule(StringInfo request, const HaRule *rule)
@@ -70,88 +70,97 @@ get_rule(StringInfo request, HaRule *rule)
 }
 
 static void
-put_outcome(StringInfo reply, const HaOutcome *outcome)
+add_result(StringInfo json, const HaRule *rule, const HaOutcome *outcome)
 {
-	pq_sendbyte(reply, outcome->known);
-	pq_sendbyte(reply, outcome->partial);
-	ha_job_put_text(reply, outcome->why);
-	pq_sendint32(reply, outcome->count);
-	for (uint32 i = 0; i < outcome->count; i++)
-	{
-		const HaFinding *finding = &outcome->finding[i];
-
-		pq_sendint64(reply, finding->key);
-		pq_sendint64(reply, finding->since_us);
-		pq_sendbyte(reply, finding->level);
-		ha_job_put_text(reply, finding->value);
-		pq_sendbyte(reply, finding->label_count);
-		for (uint32 j = 0; j < finding->label_count; j++)
-		{
-			ha_job_put_text(reply, finding->label[j].name);
-			ha_job_put_text(reply, finding->label[j].value);
-		}
-	}
+	appendStringInfoString(json, json->data[json->len - 1] == '[' ? "{" : ",{");
+	ha_book_json(json, "rule", rule->name);
+	ha_outcome_write(json, outcome, NULL);
+	appendStringInfoChar(json, '}');
 }
 
-/* It may be longer in this encoding. */
+/* A text may be longer in this encoding. */
 static char *
-get_clipped(StringInfo reply, size_t size)
+clip(const char *text, size_t size)
 {
-	char *text = ha_job_get_text(reply);
-
-	return text != NULL ? ha_words_cut(text, size) : NULL;
+	return text != NULL ? ha_words_cut(pstrdup(text), size) : NULL;
 }
 
-void
-ha_rule_job_get_outcome(StringInfo reply, HaOutcome *outcome)
+List *
+ha_rule_job_get_results(StringInfo reply)
 {
-	outcome->known = pq_getmsgbyte(reply);
-	outcome->partial = pq_getmsgbyte(reply);
-	outcome->why = ha_job_get_text(reply);
-	outcome->count = pq_getmsgint(reply, 4);
-	outcome->finding = palloc0(sizeof(HaFinding) * outcome->count);
-	for (uint32 i = 0; i < outcome->count; i++)
-	{
-		HaFinding *finding = &outcome->finding[i];
+	List *all = ha_outcome_read(ha_job_get_text(reply));
+	ListCell *cell;
 
-		finding->key = pq_getmsgint64(reply);
-		finding->since_us = pq_getmsgint64(reply);
-		finding->level = pq_getmsgbyte(reply);
-		finding->value = get_clipped(reply, HA_FINDING_SIZE(label[0].value));
-		finding->label_count = pq_getmsgbyte(reply);
-		for (uint32 j = 0; j < finding->label_count; j++)
+	foreach (cell, all)
+	{
+		const HaOutcome *outcome = &((HaReported *) lfirst(cell))->outcome;
+
+		for (HaFinding *finding = outcome->finding; finding < outcome->finding + outcome->count; finding++)
 		{
-			finding->label[j].name = get_clipped(reply, HA_FINDING_SIZE(label[0].name));
-			finding->label[j].value = get_clipped(reply, HA_FINDING_SIZE(label[0].value));
+			finding->value = clip(finding->value, HA_FINDING_SIZE(label[0].value));
+			for (HaLabelText *label = finding->label; label < finding->label + finding->label_count; label++)
+				*label = (HaLabelText){clip(label->name, HA_FINDING_SIZE(label[0].name)),
+									   clip(label->value, HA_FINDING_SIZE(label[0].value))};
 		}
 	}
+	return all;
+}
+
+static void
+begin_transaction(void)
+{
+	SetCurrentStatementStartTimestamp();
+	StartTransactionCommand();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	ha_monitor_enter_schema();
+}
+
+/* Returns why the rule cannot run without the extension, or NULL. */
+static char *
+expand(HaRule *rule)
+{
+	char *volatile why = NULL;
+
+	PG_TRY();
+	{
+		rule->expanded = ha_embedded_expand(rule->query);
+	}
+	PG_CATCH();
+	{
+		why = ha_job_catch_error(TopMemoryContext);
+		begin_transaction();
+	}
+	PG_END_TRY();
+	return why;
 }
 
 void
 ha_rule_job(StringInfo request, StringInfo reply)
 {
+	StringInfo json = makeStringInfo();
+
+	appendStringInfoString(json, "{\"results\":[");
+	if (ha_jobs_shmem->job.state < HA_DATABASE_VERSION_1_1)
+		ha_embedded_begin();
 	while (request->cursor < request->len)
 	{
 		HaRule rule = {.place = HA_RULE_LEADER};
 		HaOutcome outcome = {0};
 		SPIPlanPtr plan = NULL;
-		int start = reply->len;
 
-		SetCurrentStatementStartTimestamp();
-		StartTransactionCommand();
-		PushActiveSnapshot(GetTransactionSnapshot());
-		ha_monitor_enter_schema();
+		begin_transaction();
 		outcome.why = get_rule(request, &rule);
 		pgstat_report_activity(STATE_RUNNING, rule.query);
 		if (outcome.why == NULL)
+			outcome.why = expand(&rule);
+		if (outcome.why == NULL)
 			ha_rule_evaluate(&rule, &plan, &outcome);
-		put_outcome(reply, &outcome);
-		if (reply->len > FINDINGS_BYTES_MAX)
-		{
-			reply->len = start;
-			put_outcome(reply, &(HaOutcome){.why = "its result is too large: return fewer or shorter rows"});
-		}
+		add_result(json, &rule, &outcome);
 		PopActiveSnapshot();
 		CommitTransactionCommand();
 	}
+	appendStringInfoString(json, "]}");
+	StartTransactionCommand();
+	ha_job_put_text(reply, json->data);
+	CommitTransactionCommand();
 }

@@ -654,7 +654,7 @@ ha_cmd_create(int argc, char **argv)
 		ha_command_say("it leads and takes writes");
 	else
 		ha_command_say("start the server as usual; it takes writes as soon as it leads");
-	ha_command_say("next: add members with pg_haops join%s; pg_haops install-extension adds the views",
+	ha_command_say("next: add members with pg_haops join%s; CREATE EXTENSION pg_haops adds views and alerts",
 				   given.with_etcd ? "" : " and pg_haops witness");
 	if (takeover.scope != NULL)
 		ha_takeover_tell_standbys(&takeover, &plan.local, given.peer);

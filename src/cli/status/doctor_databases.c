@@ -5,17 +5,13 @@
 
 #include "cli/status/findings.h"
 #include "cli/versions.h"
-#include "common/path.h"
-#include "common/pure/text.h"
-
-#define NAMED_MAX 5
+#include "pgtools/pgconn.h"
+#include "pgtools/schema.h"
 
 typedef struct Survey
 {
 	HaFindings *findings;
 	const char *software;
-	int unwatched;
-	HaText names;
 } Survey;
 
 static void
@@ -23,35 +19,43 @@ note_database(void *self, const HaDatabase *database, const char *version, const
 {
 	Survey *survey = self;
 
-	if (fault != NULL)
-		return;
-	if (version[0] == '\0')
-	{
-		if (database->allows_connections && !database->is_template && survey->unwatched++ < NAMED_MAX)
-			ha_text_format(&survey->names, "%s%s", survey->unwatched > 1 ? ", " : "", database->label);
-	}
-	else if (strverscmp(version, survey->software) < 0 && survey->findings->count < HA_FINDINGS_MAX / 2)
+	if (fault == NULL && version[0] != '\0' && strverscmp(version, survey->software) < 0 &&
+		survey->findings->count < HA_FINDINGS_MAX / 2)
 		ha_findings_add(survey->findings, HA_FINDING_WARN, "run pg_haops upgrade",
 						"the extension is outdated in database %s: it has version %s", database->label, version);
+}
+
+/* The extension in pg_haops.database has all databases watched. */
+static void
+check_home(const HaReach *reach, const HaMember *leader, HaFindings *findings)
+{
+	char home[HA_DATABASE_NAME_SIZE];
+	char version[HA_STATUS_SOFTWARE_SIZE];
+	struct pg_conn *conn;
+
+	if (!ha_databases_ask(reach, leader, HA_SCHEMA_HOME_SQL, home, sizeof(home), reach->limit_us, &(HaFault){0}))
+		return;
+	conn = ha_databases_connect(reach, leader, home, "pg_haops doctor", &(HaFault){0});
+	ha_databases_clean(home);
+	if (ha_pgconn_ask_on(conn, HA_SCHEMA_VERSION_SQL, version, sizeof(version), reach->limit_us, &(HaFault){0}) &&
+		version[0] == '\0')
+		ha_findings_add(findings, HA_FINDING_WARN, "run CREATE EXTENSION pg_haops in that database",
+						"no alert rule runs, because database %s lacks the extension", home);
+	ha_pgconn_close(conn);
 }
 
 void
 ha_doctor_databases(HaReach *reach, const HaStatus *status, HaFindings *findings)
 {
-	char names[NAMED_MAX * (HA_DATABASE_NAME_SIZE + 2)];
-	Survey survey = {findings, status->software, 0, ha_text(names, sizeof(names))};
-	bool outdated = status->outdated_databases > 0;
+	const HaMember *leader = ha_config_member(&status->config, status->id);
 	bool sound = status->role == HA_ROLE_LEADER && strverscmp(status->software, "1.1") >= 0;
 
-	/* In an emergency nobody should wait for a visit to each database. */
+	/* In an emergency nobody should wait for a login. */
 	for (int i = 0; i < findings->count; i++)
 		sound = sound && findings->finding[i].level != HA_FINDING_BAD;
-	if (!outdated && !sound)
-		return;
-	(void) ha_versions_visit_databases(reach, status, outdated ? HA_EXTENSION_CHECK : HA_EXTENSION_CHECK_WATCHED,
-									   note_database, &survey, &(HaFault){0});
-	if (survey.unwatched > 0)
-		ha_findings_add(findings, HA_FINDING_WARN, "run pg_haops install-extension",
-						"databases without the extension are not watched: %s%s", names,
-						survey.unwatched > NAMED_MAX ? ha_path(" and %d more", survey.unwatched - NAMED_MAX).text : "");
+	if (status->outdated_databases > 0)
+		(void) ha_versions_visit_databases(reach, status, HA_EXTENSION_CHECK, note_database,
+										   &(Survey){findings, status->software}, &(HaFault){0});
+	if (sound && leader != NULL)
+		check_home(reach, leader, findings);
 }

@@ -144,7 +144,7 @@ find_members(bool *another_leads, HaFault *fault)
 static json_t *
 make_request(void)
 {
-	json_t *request = json_pack("{ss*}", "scope", given.database == NULL ? "all" : NULL);
+	json_t *request = json_pack("{}");
 
 	if (given.from != NULL)
 	{

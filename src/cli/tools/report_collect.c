@@ -17,17 +17,18 @@
 #define BEGIN \
 	"SET exit_on_error = off; SELECT set_config('client_encoding', CASE getdatabaseencoding() WHEN 'SQL_ASCII'" \
 	" THEN 'SQL_ASCII' ELSE 'UTF8' END, false); BEGIN READ ONLY; " HA_SCHEMA_ENTER
-#define HOME_SQL "SELECT coalesce(current_setting('pg_haops.database', true), current_database())"
 #define PART_SQL "SELECT haops_internal.report_part(a)" HA_REPORT_FROM
 #define KEPT_SQL "SELECT haops_internal.report_rows(a -> 'previous', a ->> 'database')" HA_REPORT_FROM
 #define MERGE_SQL \
 	"SELECT haops_internal.report_merge(a -> 'parts', a -> 'previous', (a ->> 'zh')::boolean)" HA_REPORT_FROM
+#define IN_SQL "SELECT haops_internal.report_in(%lu, '%s', a)" HA_REPORT_FROM
 
 typedef enum Extension
 {
 	EXTENSION_UNKNOWN,
 	EXTENSION_MISSING,
 	EXTENSION_OUTDATED, /* knows neither periods nor other databases */
+	EXTENSION_LOCAL,	/* each other database needs an extension of its own */
 	EXTENSION_CURRENT
 } Extension;
 
@@ -79,7 +80,9 @@ extension_in(const HaReportSource *source, const char *database, HaFault *fault)
 		return EXTENSION_UNKNOWN;
 	if (version[0] == '\0')
 		return EXTENSION_MISSING;
-	return strverscmp(version, "1.1") < 0 ? EXTENSION_OUTDATED : EXTENSION_CURRENT;
+	return strverscmp(version, "1.1") < 0 ? EXTENSION_OUTDATED :
+		strverscmp(version, "1.2") < 0	  ? EXTENSION_LOCAL :
+											EXTENSION_CURRENT;
 }
 
 static bool
@@ -94,8 +97,8 @@ static HaDatabase *
 list_on(HaReportSource *source, const HaMember *member, HaFault *fault)
 {
 	source->writer = member;
-	if (!ha_databases_ask(source->reach, member, HOME_SQL, source->home, sizeof(source->home), source->reach->limit_us,
-						  fault))
+	if (!ha_databases_ask(source->reach, member, HA_SCHEMA_HOME_SQL, source->home, sizeof(source->home),
+						  source->reach->limit_us, fault))
 		return NULL;
 	return ha_databases_list(source->reach, member, fault);
 }
@@ -116,13 +119,19 @@ list_databases(HaReportSource *source, HaFault *fault)
 	return databases;
 }
 
-/* The one that was asked for, or pg_haops.database, or the first with the extension. */
+/* The one that was asked for if it has the extension, or pg_haops.database, or the first that has it. */
 static Extension
 choose_database(HaReportSource *source, const HaDatabase *databases, HaFault *fault)
 {
 	const char *name = source->only_database != NULL ? source->only_database : source->home;
 	Extension extension = extension_in(source, name, fault);
 
+	if (source->only_database != NULL && extension == EXTENSION_MISSING &&
+		extension_in(source, source->home, &(HaFault){0}) == EXTENSION_CURRENT)
+	{
+		name = source->home;
+		extension = EXTENSION_CURRENT;
+	}
 	for (; source->only_database == NULL && extension <= EXTENSION_MISSING && databases->oid != 0; databases++)
 	{
 		Extension other = is_inspected(databases) ? extension_in(source, databases->name, &(HaFault){0}) :
@@ -136,7 +145,8 @@ choose_database(HaReportSource *source, const HaDatabase *databases, HaFault *fa
 	}
 	snprintf(source->database, sizeof(source->database), "%s", name);
 	if (extension == EXTENSION_MISSING)
-		ha_fault(fault, "run pg_haops install-extension", "database \"%s\" lacks the extension pg_haops", name);
+		ha_fault(fault, ha_path("run CREATE EXTENSION pg_haops in \"%s\"", source->home).text,
+				 "database \"%s\" lacks the extension pg_haops", name);
 	return extension;
 }
 
@@ -227,11 +237,21 @@ has_unused_index(const json_t *part)
 	return false;
 }
 
+/* `step` names `sql` for the main database, which runs it in the other one if it is new enough for that. */
+static json_t *
+ask_about(const HaReportSource *source, const HaMember *member, const HaDatabase *database, const char *step,
+		  const char *sql, const json_t *argument, HaFault *fault)
+{
+	if (source->reaches_others)
+		return parse(ask(source, member, source->database, ha_path(IN_SQL, database->oid, step).text, argument, fault));
+	return parse(ask(source, member, database->name, sql, argument, fault));
+}
+
 /* The standbys have the same objects. They are only asked whether they have used an index that is to be dropped. */
 static json_t *
-inspect_database(const HaReportSource *source, const char *database, json_t *previous, HaFault *fault)
+inspect_database(const HaReportSource *source, const HaDatabase *database, json_t *previous, HaFault *fault)
 {
-	json_t *part = parse(ask(source, source->writer, database, PART_SQL, previous, fault));
+	json_t *part = ask_about(source, source->writer, database, "part", PART_SQL, previous, fault);
 	json_t *question;
 	json_t *report;
 
@@ -246,10 +266,10 @@ inspect_database(const HaReportSource *source, const char *database, json_t *pre
 		if ((member->flags & HA_MEMBER_DATA) == 0 || member == source->writer)
 			continue;
 		if (!ha_set_has(source->silent, member->id))
-			other = parse(ask(source, member, database, PART_SQL, previous, &(HaFault){0}));
+			other = ask_about(source, member, database, "part", PART_SQL, previous, &(HaFault){0});
 		json_array_append_new(json_object_get(question, "parts"), other != NULL ? other : no_answer(member));
 	}
-	report = parse(ask(source, source->writer, database, MERGE_SQL, question, fault));
+	report = ask_about(source, source->writer, database, "merge", MERGE_SQL, question, fault);
 	json_decref(question);
 	return report;
 }
@@ -259,8 +279,8 @@ static json_t *
 describe_database(const HaReportSource *source, const HaDatabase *database, json_t *previous)
 {
 	HaFault fault = {.text = ""};
-	Extension extension = extension_in(source, database->name, &fault);
-	json_t *report = extension == EXTENSION_CURRENT ? inspect_database(source, database->name, previous, &fault) : NULL;
+	Extension extension = source->reaches_others ? EXTENSION_CURRENT : extension_in(source, database->name, &fault);
+	json_t *report = extension >= EXTENSION_LOCAL ? inspect_database(source, database, previous, &fault) : NULL;
 
 	if (report != NULL)
 		return json_pack("{ss so}", "name", database->label, "report", report);
@@ -281,7 +301,8 @@ add_databases(const HaReportSource *source, const HaDatabase *databases, json_t 
 
 	for (const HaDatabase *database = databases; database->oid != 0 && !ha_process_interrupted(); database++)
 	{
-		if (is_inspected(database) && strcmp(database->name, source->database) != 0)
+		if (source->only_database != NULL ? strcmp(database->name, source->only_database) == 0 :
+											is_inspected(database) && strcmp(database->name, source->database) != 0)
 		{
 			json_t *own = previous_of(previous, database, statements);
 
@@ -290,6 +311,8 @@ add_databases(const HaReportSource *source, const HaDatabase *databases, json_t 
 		}
 	}
 	json_object_set_new(part, "databases", list);
+	if (source->only_database != NULL)
+		json_object_set_new(part, "only", json_true());
 }
 
 bool
@@ -297,14 +320,19 @@ ha_report_collect(HaReportSource *source, json_t *previous, json_t *parts, HaFau
 {
 	HaDatabase *databases = list_databases(source, fault);
 	Extension extension = databases != NULL ? choose_database(source, databases, fault) : EXTENSION_UNKNOWN;
+	bool has_others = source->only_database == NULL || strcmp(source->only_database, source->database) != 0;
 	json_t *part = NULL;
 
+	source->reaches_others = extension == EXTENSION_CURRENT && strcmp(source->database, source->home) == 0;
+	if (has_others)
+		json_object_set_new(json_object_get(previous, "request"), "scope", json_string("all"));
+	if (has_others && source->only_database != NULL)
+		json_object_set_new(json_object_get(previous, "request"), "only", json_string(source->only_database));
 	if (extension == EXTENSION_OUTDATED && json_object_get(json_object_get(previous, "request"), "from") != NULL)
-		ha_fault(fault, "run pg_haops install-extension", "the extension in \"%s\" is too old for --from",
-				 source->database);
+		ha_fault(fault, "run pg_haops upgrade", "the extension in \"%s\" is too old for --from", source->database);
 	else if (databases != NULL && extension != EXTENSION_MISSING)
 		part = ask_members(source, previous, parts, fault);
-	if (part != NULL && extension == EXTENSION_CURRENT && source->only_database == NULL)
+	if (part != NULL && extension >= EXTENSION_LOCAL && has_others)
 		add_databases(source, databases, previous, part);
 	free(databases);
 	return part != NULL;

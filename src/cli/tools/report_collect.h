@@ -25,6 +25,7 @@ typedef struct HaReportSource
 	HaSet silent;						  /* members that have not */
 	char database[HA_DATABASE_NAME_SIZE]; /* gives what concerns whole servers, and writes the document */
 	char home[HA_DATABASE_NAME_SIZE];	  /* pg_haops.database */
+	bool reaches_others;				  /* `database` can report on the others, which then need no extension */
 } HaReportSource;
 
 /* Appends to `parts`. `previous` has the "request" that report/server/report_parts.sql describes. */

@@ -21,6 +21,7 @@
 #include "funcapi.h"
 #include "common/clock.h"
 #include "runtime/server/catalog_version.h"
+#include "runtime/server/embedded/embedded.h"
 #include "runtime/server/words.h"
 #include "utils/acl.h"
 #include "utils/array.h"
@@ -172,7 +173,8 @@ run_check(FunctionCallInfo fcinfo, const Check *check, int32 limit_ms, const cha
 	{
 		XactReadOnly = true; /* until the subtransaction ends, which brings the old value back */
 		ha_limit_begin(limit_ms);
-		if (SPI_execute(psprintf(FINDINGS, ha_msg_has_catalog() ? COLUMNS : COLUMNS_1_0, check->query, rows_limit),
+		if (SPI_execute(ha_embedded_expand(
+							psprintf(FINDINGS, ha_msg_has_catalog() ? COLUMNS : COLUMNS_1_0, check->query, rows_limit)),
 						true, 0) != SPI_OK_SELECT)
 			elog(ERROR, "the check is not a query");
 		ha_limit_end(limits);
@@ -204,7 +206,8 @@ read_checks(Datum only, uint64 *count)
 {
 	Check *checks;
 
-	if (SPI_execute_with_args(CHECKS, 1, &(Oid){TEXTARRAYOID}, &only, NULL, true, 0) != SPI_OK_SELECT)
+	if (SPI_execute_with_args(ha_embedded_expand(CHECKS), 1, &(Oid){TEXTARRAYOID}, &only, NULL, true, 0) !=
+		SPI_OK_SELECT)
 		elog(ERROR, "the list of checks could not be read");
 	*count = SPI_processed;
 	checks = palloc0(sizeof(Check) * (*count + 1));

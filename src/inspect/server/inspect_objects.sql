@@ -64,7 +64,7 @@ AS $checks$ VALUES
 			AS undo,
 		bytes AS weight
 	FROM u WHERE verdict = 'unused'
-		AND (EXISTS (TABLE haops_internal.index_usage_member) OR haops_internal.needs_samples(true))
+		AND (EXISTS (TABLE haops_internal.index_history_member) OR haops_internal.needs_samples(true))
 		AND index_relation NOT IN (SELECT index_relation FROM haops_internal.redundant_indexes
 			WHERE verdict = 'redundant')
 	UNION ALL

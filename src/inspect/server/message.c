@@ -14,6 +14,7 @@
 #include "commands/extension.h"
 #include "funcapi.h"
 #include "mb/pg_wchar.h"
+#include "runtime/server/catalog_version.h"
 #include "utils/builtins.h"
 #include "utils/json.h"
 #include "utils/jsonb.h"
@@ -79,6 +80,24 @@ typedef struct Formatter
 
 /* ---- The catalog ---- */
 
+static Jsonb *
+keep_catalog(Datum value)
+{
+	const Jsonb *result = DatumGetJsonbP(value);
+
+	return memcpy(MemoryContextAlloc(TopMemoryContext, VARSIZE(result)), result, VARSIZE(result));
+}
+
+static Jsonb *
+get_embedded_catalog(void)
+{
+	static Jsonb *catalog;
+
+	if (catalog == NULL)
+		catalog = keep_catalog(ha_catalog_embedded_value("message_catalog"));
+	return catalog;
+}
+
 /* The result of haops_internal.message_catalog(), cached until that function is replaced. NULL if there is none. */
 static Jsonb *
 get_catalog(void)
@@ -101,12 +120,7 @@ get_catalog(void)
 		catalog = NULL;
 		/* Beside an older version, any user may have created a function of this name. */
 		if (getExtensionOfObject(ProcedureRelationId, function) == get_extension_oid("pg_haops", false))
-		{
-			const Jsonb *result = DatumGetJsonbP(OidFunctionCall0(function));
-
-			catalog = MemoryContextAlloc(TopMemoryContext, VARSIZE(result));
-			memcpy(catalog, result, VARSIZE(result));
-		}
+			catalog = keep_catalog(OidFunctionCall0(function));
 		xmin = HeapTupleHeaderGetRawXmin(tuple->t_data);
 		tid = tuple->t_self;
 	}
@@ -231,7 +245,8 @@ append_message(Formatter *formatter, JsonbContainer *message)
 static char *
 format_message(Datum message, bool chinese)
 {
-	Formatter formatter = {.catalog = get_catalog(), .chinese = chinese};
+	Formatter formatter = {.catalog = ha_catalog_is_embedded ? get_embedded_catalog() : get_catalog(),
+						   .chinese = chinese};
 
 	initStringInfo(&formatter.text);
 	append_message(&formatter, &DatumGetJsonbP(message)->root);
@@ -256,7 +271,7 @@ ha_msg_english(const char *message)
 bool
 ha_msg_has_catalog(void)
 {
-	return get_catalog() != NULL;
+	return ha_catalog_is_embedded || get_catalog() != NULL;
 }
 
 const char *

@@ -57,7 +57,7 @@ ha_job_queue_update(HaJobQueue *queue)
 	{
 		HaJobTarget *target;
 
-		if (database->oid == MyDatabaseId || database->state == HA_DATABASE_NO_EXTENSION)
+		if (database->oid == MyDatabaseId)
 			continue;
 		target = advance(queue, &next, database);
 		target = target != NULL ? target : new_target();
@@ -83,9 +83,7 @@ ha_job_queue_next(const HaJobQueue *queue)
 	{
 		HaJobTarget *target = list_nth(queue->targets, i);
 
-		if ((target->database.state == HA_DATABASE_WATCHED ||
-			 (target->database.state == HA_DATABASE_OUTDATED && queue->takes_outdated)) &&
-			Max(target->due_us, target->rested_us) < first_us)
+		if (target->database.state != HA_DATABASE_NOT_CHECKED && Max(target->due_us, target->rested_us) < first_us)
 		{
 			first = target;
 			first_us = Max(target->due_us, target->rested_us);
@@ -101,6 +99,14 @@ ha_job_queue_post(HaJobQueue *queue, HaJobTarget *target, StringInfo request)
 		return;
 	queue->running = target;
 	queue->posted_us = ha_clock_boot_us();
+}
+
+void
+ha_job_queue_continue(HaJobQueue *queue, HaJobTarget *target, const HaDatabase *database, const char *function,
+					  StringInfo request)
+{
+	if (ha_job_post(queue->client, database->oid, NameStr(database->name), function, request))
+		queue->running = target;
 }
 
 HaJobTarget *

@@ -13,7 +13,7 @@ typedef struct HaJobTarget
 	HaDatabase database;
 	HaUs due_us;		  /* set by the client; starts as 0 */
 	HaUs rested_us;		  /* see ha_job_charge() */
-	MemoryContext memory; /* deleted when the database is dropped or renamed, or loses the extension */
+	MemoryContext memory; /* deleted when the database is dropped or renamed */
 	void *data;			  /* the client's; starts as NULL */
 } HaJobTarget;
 
@@ -21,9 +21,8 @@ typedef struct HaJobQueue
 {
 	HaJobClient client;
 	const char *function;
-	bool takes_outdated; /* its jobs also run where the extension is too old to be watched */
-	List *targets;		 /* HaJobTarget: the other databases that have the extension, or may have it */
-	bool of_primary;	 /* as in HaDatabaseList */
+	List *targets;	 /* HaJobTarget: the other databases */
+	bool of_primary; /* as in HaDatabaseList */
 	HaJobTarget *running;
 	HaUs posted_us;
 	uint64 version;
@@ -32,9 +31,13 @@ typedef struct HaJobQueue
 /* Follows the monitor's list. True if that has changed. */
 extern bool ha_job_queue_update(HaJobQueue *queue);
 
-/* The watched database that has been due longest; NULL if there is none, or a job is under way. */
+/* The database that has been due longest; NULL if there is none, or a job is under way. */
 extern HaJobTarget *ha_job_queue_next(const HaJobQueue *queue);
 extern void ha_job_queue_post(HaJobQueue *queue, HaJobTarget *target, StringInfo request);
+
+/* Posts a job in another database that finishes the target's last one. It is charged to the target. */
+extern void ha_job_queue_continue(HaJobQueue *queue, HaJobTarget *target, const HaDatabase *database,
+								  const char *function, StringInfo request);
 
 /* The database whose job has ended, once; otherwise NULL. If it has *failed, `reply` is the error message. */
 extern HaJobTarget *ha_job_queue_reply(HaJobQueue *queue, StringInfo reply, bool *failed);

@@ -6,40 +6,78 @@
 #include "jobs/server/jobs.h"
 
 #include <sys/resource.h>
+#include <unistd.h>
 
+#include "access/htup_details.h"
 #include "access/xact.h"
+#include "catalog/pg_database.h"
 #include "common/clock.h"
+#include "common/file_utils.h"
+#include "common/files.h"
 #include "libpq/pqformat.h"
 #include "mb/pg_wchar.h"
 #include "runtime/server/encoding.h"
+#include "runtime/server/guc_monitor.h"
+#include "runtime/server/monitor_transaction.h"
 #include "runtime/server/words.h"
+#include "storage/fd.h"
 #include "utils/builtins.h"
-#include "utils/timeout.h"
+#include "utils/memutils.h"
+#include "utils/syscache.h"
 
 #define REST_FACTOR 400
 #define CREDIT_US (HA_US_PER_MS * 1000 * 600)	 /* unused time can be spent later */
 #define REST_MAX_US (HA_US_PER_MS * 1000 * 2700) /* views distrust samples that are an hour old */
 
-const char *const ha_database_state_name[] = {
-	[HA_DATABASE_NOT_CHECKED] = "not checked",
-	[HA_DATABASE_NO_EXTENSION] = "no extension",
-	[HA_DATABASE_OUTDATED] = "outdated",
-	[HA_DATABASE_WATCHED] = "watched",
-};
+/* ---- Requests and replies ---- */
+
+/* PostgreSQL removes such files when it starts, and no backup copies them. */
+static const char *
+overflow_path(const HaJobSlot *slot)
+{
+	return psprintf("base/" PG_TEMP_FILES_DIR "/" PG_TEMP_FILE_PREFIX ".pg_haops_job_%d",
+					(int) (slot - ha_jobs_shmem->slot));
+}
+
+static bool
+write_overflow(const HaJobSlot *slot, const char *data, size_t bytes)
+{
+	FILE *file;
+
+	(void) MakePGDirectory("base/" PG_TEMP_FILES_DIR);
+	file = fopen(overflow_path(slot), "we");
+	return file != NULL && (fwrite(data, bytes, 1, file) == 1) + (fclose(file) == 0) == 2;
+}
 
 void
 ha_job_finish(HaJobSlot *slot, HaJobState state, const char *data, size_t bytes)
 {
-	if (bytes > sizeof(slot->data))
+	if (slot->bytes > sizeof(slot->data))
+		(void) unlink(overflow_path(slot));
+	if (bytes > sizeof(slot->data) && !write_overflow(slot, data, bytes))
 	{
 		state = HA_JOB_FAILED;
-		data = "the job's request or reply is too large";
+		data = psprintf("could not write the job's temporary file: %m");
 		bytes = strlen(data);
 	}
-	memcpy(slot->data, data, bytes);
+	if (bytes <= sizeof(slot->data))
+		memcpy(slot->data, data, bytes);
 	slot->bytes = (uint32) bytes;
 	pg_write_barrier();
 	pg_atomic_write_u32(&slot->state, state);
+}
+
+bool
+ha_job_read(const HaJobSlot *slot, StringInfo message)
+{
+	size_t bytes = slot->bytes;
+	char *data = bytes > sizeof(slot->data) ? ha_files_read(overflow_path(slot), MaxAllocSize, &bytes) : NULL;
+
+	if (slot->bytes > sizeof(slot->data) && data == NULL)
+		return false;
+	appendBinaryStringInfo(message, data != NULL ? data : slot->data, (int) bytes);
+	free(data);
+	return true;
 }
 
 bool
@@ -66,9 +104,7 @@ ha_job_reply(HaJobClient client, StringInfo reply)
 
 	pg_read_barrier();
 	initStringInfo(reply);
-	if (state != HA_JOB_POSTED)
-		appendBinaryStringInfo(reply, slot->data, (int) slot->bytes);
-	return state;
+	return state == HA_JOB_POSTED || ha_job_read(slot, reply) ? state : HA_JOB_GAVE_WAY;
 }
 
 void
@@ -88,6 +124,8 @@ ha_job_get_text(StringInfo message)
 									NULL;
 }
 
+/* ---- The databases ---- */
+
 const HaDatabaseList *
 ha_job_databases(void)
 {
@@ -104,6 +142,48 @@ ha_job_databases(void)
 	return &list;
 }
 
+const HaDatabase *
+ha_job_database(const char *name)
+{
+	const HaDatabaseList *list = ha_job_databases();
+
+	for (uint32 i = 0; i < list->count; i++)
+	{
+		if (strcmp(NameStr(list->database[i].name), name) == 0)
+			return &list->database[i];
+	}
+	return NULL;
+}
+
+bool
+ha_database_is_watched(const HaDatabase *database)
+{
+	return database->state != HA_DATABASE_NOT_CHECKED && !database->login_fails;
+}
+
+const char *
+ha_database_state_name(const HaDatabase *database)
+{
+	return ha_database_is_watched(database) ? "watched" : database->login_fails ? "unreachable" : "not checked";
+}
+
+/* ---- In a job ---- */
+
+NameData
+ha_job_settle_in(void)
+{
+	HeapTuple tuple = SearchSysCacheCopy1(DATABASEOID, ObjectIdGetDatum(MyDatabaseId));
+	Form_pg_database database;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for database %u", MyDatabaseId);
+	database = (Form_pg_database) GETSTRUCT(tuple);
+	/* The owner's DROP DATABASE ... FORCE fails unless he may signal every process there. */
+	if (ha_shmem == NULL || strcmp(NameStr(database->datname), ha_guc_database) != 0)
+		MyProc->roleId = database->datdba;
+	return database->datname;
+}
+
 HaUs
 ha_job_cpu_us(void)
 {
@@ -118,7 +198,7 @@ void
 ha_job_charge(HaUs *rested_us, HaUs cpu_us)
 {
 	HaUs now_us = ha_clock_boot_us();
-	uint32 shares = ha_job_databases()->installed;
+	uint32 shares = ha_job_databases()->count;
 	HaUs from_us = now_us - CREDIT_US / Max(shares / 4, 1);
 
 	if (*rested_us != 0)
@@ -129,14 +209,5 @@ ha_job_charge(HaUs *rested_us, HaUs cpu_us)
 char *
 ha_job_catch_error(MemoryContext caller)
 {
-	ErrorData *error;
-
-	MemoryContextSwitchTo(caller);
-	HOLD_INTERRUPTS();
-	disable_all_timeouts(false);
-	error = CopyErrorData();
-	FlushErrorState();
-	AbortCurrentTransaction();
-	RESUME_INTERRUPTS();
-	return ha_words_cut(error->message, HA_JOB_ERROR_SIZE);
+	return ha_words_cut(ha_monitor_catch_error(caller), HA_JOB_ERROR_SIZE);
 }

@@ -26,13 +26,25 @@ extern HaJobState ha_job_reply(HaJobClient client, StringInfo reply);
 /* Stores the outcome, and gives the slot back to its client. */
 extern void ha_job_finish(HaJobSlot *slot, HaJobState state, const char *data, size_t bytes);
 
+/* Appends the request or the reply that the slot holds. False if its temporary file cannot be read. */
+extern bool ha_job_read(const HaJobSlot *slot, StringInfo message);
+
 /* Strings of requests and replies, in UTF8 on the way; they may be NULL. In a transaction. */
 extern void ha_job_put_text(StringInfo message, const char *text);
 extern char *ha_job_get_text(StringInfo message);
 
 /* The monitor's latest list. It stays unchanged until the next call. */
 extern const HaDatabaseList *ha_job_databases(void);
-extern const char *const ha_database_state_name[];
+
+/* The entry of that list with this name; NULL if there is none. */
+extern const HaDatabase *ha_job_database(const char *name);
+
+/* Do jobs reach the database? The name of its state says so in words, for haops.databases. */
+extern bool ha_database_is_watched(const HaDatabase *database);
+extern const char *ha_database_state_name(const HaDatabase *database);
+
+/* In the first transaction of a worker in somebody's database. Returns the database's present name. */
+extern NameData ha_job_settle_in(void);
 
 /* In PG_CATCH of a job: ends the transaction, and returns the error's message in the context `caller`. */
 #define HA_JOB_ERROR_SIZE 128

@@ -26,8 +26,8 @@ static BackgroundWorkerHandle *abandoned;
 static Oid abandoned_database;
 
 /* These commands lock the database, and then wait five seconds for other backends to leave it. */
-static bool
-is_locked(Oid database)
+bool
+ha_job_is_in_the_way(Oid database)
 {
 	LOCKTAG tag;
 	int count;
@@ -47,7 +47,7 @@ is_available(Oid database)
 	SysScanDesc scan;
 	bool found;
 
-	if (is_locked(database))
+	if (ha_job_is_in_the_way(database))
 		return false;
 	StartTransactionCommand();
 	ScanKeyInit(&key, Anum_pg_database_oid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(database));
@@ -91,7 +91,7 @@ ha_job_launch(HaJob *job)
 		return "there is no free background worker; raise max_worker_processes";
 	while (is_running(&handle))
 	{
-		gave_way = gave_way || ShutdownRequestPending || is_locked(job->database);
+		gave_way = gave_way || ShutdownRequestPending || ha_job_is_in_the_way(job->database);
 		if (gave_way || ha_clock_boot_us() > limit_us)
 			TerminateBackgroundWorker(handle);
 		if (ha_clock_boot_us() > limit_us + EXIT_US && !is_running(&abandoned))

@@ -12,4 +12,7 @@
  */
 extern const char *ha_job_launch(HaJob *job);
 
+/* Does a command wait for all sessions to leave the database, so as to drop, rename, move or copy it? */
+extern bool ha_job_is_in_the_way(Oid database);
+
 #endif

@@ -46,8 +46,7 @@ typedef struct Place
 
 static HTAB *places;
 static uint32 round_number;
-static bool wanted_soon; /* see ha_scheduler_turn() */
-static bool of_primary;	 /* the list was read after recovery */
+static bool of_primary; /* the list was read after recovery */
 
 /* A member writes only while it may acknowledge commits, and does not begin with samples before that. */
 static bool
@@ -74,14 +73,14 @@ publish_databases(void)
 	Place *place;
 
 	list.of_primary = of_primary;
-	list.count = list.installed = 0;
+	list.count = 0;
 	hash_seq_init(&seq, places);
 	while ((place = hash_seq_search(&seq)) != NULL)
 	{
 		if (!ha_guc_monitor || list.count == HA_DATABASES_MAX)
 			continue;
-		list.database[list.count++] = (HaDatabase){place->database, place->state, place->name, place->installs};
-		list.installed += place->state != HA_DATABASE_NO_EXTENSION;
+		list.database[list.count++] = (HaDatabase){place->database, place->state, place->name, place->installs,
+												   place->login_failure != NULL};
 	}
 	qsort(list.database, list.count, sizeof(HaDatabase), oid_cmp);
 	if (memcmp(&list, ha_job_databases(), offsetof(HaDatabaseList, database) + list.count * sizeof(HaDatabase)) != 0)
@@ -147,15 +146,14 @@ new_job(Oid database)
 	return job;
 }
 
-/* Nothing tells a standby of a replayed CREATE EXTENSION, and its page should not say "not watched" for long. */
 static HaUs
 check_interval_us(const Place *place)
 {
 	int64 count = hash_get_num_entries(places);
 
-	if (!of_primary && place->state != HA_DATABASE_WATCHED && wanted_soon)
-		return (1 + count / 4) * ha_interval_us(HA_INTERVAL_DATABASE_SCAN);
-	return (place->state == HA_DATABASE_NOT_CHECKED ? RETRY_US : CHECK_US) + count * CHECK_EACH_US;
+	if (place->state == HA_DATABASE_NOT_CHECKED || place->login_failure != NULL)
+		return LOGIN_AGAIN_US;
+	return CHECK_US + count * CHECK_EACH_US;
 }
 
 /* Every job also reports whether its database has the extension. */
@@ -164,21 +162,23 @@ launch(HaJob *job)
 {
 	Place *place = hash_search(places, &job->database, HASH_FIND, NULL);
 	const char *why;
+	bool changed;
 
 	if (place != NULL && place->login_failure != NULL && ha_clock_boot_us() < place->login_again_us)
 		return place->login_failure;
 	why = ha_job_launch(job);
 	if (place == NULL)
 		return why;
+	changed = job->state == HA_DATABASE_NOT_CHECKED || job->state != place->state || place->login_failure != NULL;
 	place->login_failure = job->state == HA_DATABASE_NOT_CHECKED ? why : NULL;
 	place->login_again_us = ha_clock_boot_us() + LOGIN_AGAIN_US;
 	if (job->state != HA_DATABASE_NOT_CHECKED)
-		place->needs_update = job->needs_update;
-	if (job->state != HA_DATABASE_NOT_CHECKED && job->state != place->state)
 	{
+		place->needs_update = job->needs_update;
 		place->state = job->state;
-		publish_databases();
 	}
+	if (changed)
+		publish_databases();
 	place->check_us = ha_clock_boot_us() + check_interval_us(place);
 	return why;
 }
@@ -232,7 +232,7 @@ make_places(void)
 }
 
 uint32
-ha_scheduler_turn(bool eager)
+ha_scheduler_turn(void)
 {
 	static HaUs looked_us = 0;
 	uint32 outdated = 0;
@@ -242,7 +242,6 @@ ha_scheduler_turn(bool eager)
 	Place *place;
 
 	make_places();
-	wanted_soon = eager;
 	if (looked_us == 0 || of_primary == RecoveryInProgress() ||
 		now_us - looked_us > ha_interval_us(HA_INTERVAL_DATABASE_SCAN))
 	{

@@ -12,11 +12,8 @@
 /* Do jobs run now? A member's primary begins with them only when it may acknowledge commits. */
 extern bool ha_scheduler_may_run(void);
 
-/*
- * One turn, outside a transaction; it waits for its jobs. `eager`: somebody looks at a standby's list, which should
- * follow CREATE EXTENSION soon. Returns the number of databases whose extension needs an update.
- */
-extern uint32 ha_scheduler_turn(bool eager);
+/* One turn, outside a transaction; it waits for its jobs. Returns how many databases have an extension to update. */
+extern uint32 ha_scheduler_turn(void);
 
 /* While pg_haops.monitor is off: publishes an empty list. */
 extern void ha_scheduler_rest(void);

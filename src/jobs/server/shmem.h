@@ -35,16 +35,18 @@ typedef struct HaJobSlot
 	NameData name;
 	NameData function;
 	HaUs cpu_us;
-	uint32 bytes;
+	uint32 bytes; /* a message that is too long for `data` is in a temporary file */
 	char data[HA_JOB_BYTES];
 } HaJobSlot;
 
+/* Which extension a database has. It is watched with any of them. */
 typedef enum HaDatabaseState
 {
 	HA_DATABASE_NOT_CHECKED,
 	HA_DATABASE_NO_EXTENSION,
-	HA_DATABASE_OUTDATED, /* the extension is too old to be watched */
-	HA_DATABASE_WATCHED
+	HA_DATABASE_VERSION_1_0,
+	HA_DATABASE_VERSION_1_1,
+	HA_DATABASE_VERSION_1_2 /* or a later one */
 } HaDatabaseState;
 
 typedef struct HaDatabase
@@ -52,14 +54,14 @@ typedef struct HaDatabase
 	Oid oid;
 	HaDatabaseState state;
 	NameData name;
-	uint32 installs; /* see ha_job_installs() */
+	uint32 installs;	/* see ha_job_installs() */
+	uint32 login_fails; /* 1 if the last job got no session; no bool, because lists are compared as bytes */
 } HaDatabase;
 
 /* All that accept connections, except templates, sorted by OID. */
 typedef struct HaDatabaseList
 {
 	bool of_primary; /* a standby notices CREATE EXTENSION late */
-	uint32 installed;
 	uint32 count;
 	HaDatabase database[HA_DATABASES_MAX];
 } HaDatabaseList;

@@ -3,17 +3,13 @@
  */
 #include "runtime/server/compat.h"
 
-#include "access/htup_details.h"
 #include "access/xact.h"
-#include "catalog/pg_database.h"
 #include "jobs/server/jobs.h"
 #include "runtime/server/catalog_version.h"
-#include "runtime/server/guc_monitor.h"
 #include "runtime/server/workers.h"
 #include "storage/ipc.h"
 #include "tcop/tcopprot.h"
 #include "utils/memutils.h"
-#include "utils/syscache.h"
 
 static uint32 own_number;
 
@@ -58,7 +54,8 @@ run_request(HaJob *job, const char *database)
 		StringInfo request = makeStringInfo();
 		StringInfo result = makeStringInfo();
 
-		appendBinaryStringInfo(request, slot->data, (int) slot->bytes);
+		if (!ha_job_read(slot, request))
+			elog(ERROR, "could not read the job's temporary file: %m");
 		if (!renamed)
 			function(request, result);
 		reply(job, renamed ? HA_JOB_GAVE_WAY : HA_JOB_DONE, result->data, result->len);
@@ -75,19 +72,12 @@ run_request(HaJob *job, const char *database)
 static void
 check_database(HaJob *job, Name name)
 {
-	HeapTuple tuple;
-
 	StartTransactionCommand();
-	tuple = SearchSysCacheCopy1(DATABASEOID, ObjectIdGetDatum(MyDatabaseId));
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for database %u", MyDatabaseId);
-	*name = ((Form_pg_database) GETSTRUCT(tuple))->datname;
-	/* The owner's DROP DATABASE ... FORCE fails unless he may signal every process there. */
-	if (strcmp(NameStr(*name), ha_guc_database) != 0)
-		MyProc->roleId = ((Form_pg_database) GETSTRUCT(tuple))->datdba;
+	*name = ha_job_settle_in();
 	job->state = ha_catalog_version() == NULL ? HA_DATABASE_NO_EXTENSION :
-		ha_catalog_is_older_than("1.1")		  ? HA_DATABASE_OUTDATED :
-												HA_DATABASE_WATCHED;
+		ha_catalog_is_older_than("1.1")		  ? HA_DATABASE_VERSION_1_0 :
+		ha_catalog_is_older_than("1.2")		  ? HA_DATABASE_VERSION_1_1 :
+												HA_DATABASE_VERSION_1_2;
 	job->needs_update = ha_catalog_is_older_than(HA_VERSION);
 	CommitTransactionCommand();
 }

@@ -3,6 +3,36 @@
 -- Only a database itself can tell whether a finding is gone, so each one runs report_merge() on its own objects. The
 -- program lists them as "databases" in one part: each with its "name", and its "report" or the "code" of a message.
 
+CREATE FUNCTION haops_internal.report_supplies(database oid, argument json, OUT function text, OUT rows jsonb)
+RETURNS SETOF record
+LANGUAGE sql VOLATILE STRICT PARALLEL UNSAFE ROWS 4
+SET search_path = pg_catalog, pg_temp
+AS $$
+	WITH planned AS (
+		SELECT s ->> 'queryid' AS queryid FROM json_array_elements(argument #> '{request,statements,planned}') s
+		WHERE (s ->> 'datid')::oid = database)
+	SELECT 'data_members', jsonb_agg(m) FROM haops_internal.data_members() m
+	UNION ALL
+	SELECT 'checkpoint_counters', jsonb_agg(c) FROM haops_internal.checkpoint_counters() c
+	UNION ALL
+	SELECT 'statement_counters', coalesce(jsonb_agg(jsonb_build_object('counters', counters)), '[]')
+	FROM haops_internal.statement_counters(true)
+	WHERE EXISTS (TABLE planned) AND counters ->> 'queryid' IN (TABLE planned)
+	UNION ALL
+	SELECT 'index_history', jsonb_build_array(jsonb_build_object('history', haops_internal.index_history_of(database)))
+$$;
+COMMENT ON FUNCTION haops_internal.report_supplies(oid, json) IS
+'the results of functions that a step needs, and that cannot run in a database without the extension';
+
+CREATE FUNCTION haops_internal.report_in(database oid, step text, argument json) RETURNS json
+LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE
+SET search_path = pg_catalog, pg_temp
+AS 'MODULE_PATHNAME', 'ha_api_report_in';
+COMMENT ON FUNCTION haops_internal.report_in(oid, text, json) IS
+'report_part() or report_merge() in another database of this server, which needs no extension';
+GRANT EXECUTE ON FUNCTION haops_internal.report_supplies(oid, json), haops_internal.report_in(oid, text, json)
+	TO pg_monitor, haops_operator;
+
 CREATE FUNCTION haops_internal.report_add_databases(parts json, main json, zh boolean) RETURNS json
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
@@ -10,15 +40,17 @@ AS $$
 	WITH other AS (
 		SELECT d ->> 'name' AS name, d -> 'report' AS report, d ->> 'code' AS code, n
 		FROM json_array_elements(parts) p, json_array_elements(p -> 'databases') WITH ORDINALITY AS e (d, n)),
-	covered AS (
-		SELECT main ->> 'database' AS name, main AS report, 0 AS n
-		UNION ALL SELECT name, report, n FROM other WHERE report IS NOT NULL),
+	covered AS (		-- "only": the main database speaks for the server, but was not asked for
+		SELECT main ->> 'database' AS name, main AS report, 0 AS n,
+			NOT EXISTS (SELECT FROM json_array_elements(parts) p WHERE p -> 'only' IS NOT NULL) AS wanted
+		UNION ALL SELECT name, report, n, true FROM other WHERE report IS NOT NULL),
 	item AS (
 		SELECT list, line, n, m, sees_server,
 			CASE WHEN n > 0 OR NOT sees_server THEN name END AS database
 		FROM covered CROSS JOIN unnest('{findings,gone,not_checked}'::text[]) AS list
 		CROSS JOIN json_array_elements(report -> list) WITH ORDINALITY AS e (line, m)
-		LEFT JOIN haops_internal.report_object_checks() c ON c."check" = coalesce(line ->> 'check', line ->> 'name')),
+		LEFT JOIN haops_internal.report_object_checks() c ON c."check" = coalesce(line ->> 'check', line ->> 'name')
+		WHERE wanted OR sees_server IS NOT false),
 	finding AS (
 		SELECT line::jsonb || jsonb_build_object('database', database) AS line, n, m FROM item
 		WHERE list = 'findings' AND NOT (n > 0 AND sees_server AND (line ->> 'check', line ->> 'object') IN (
@@ -38,9 +70,10 @@ AS $$
 				THEN ('{"database":' || to_json(name) || ',' || substr(line::text, 2))::json ELSE line END AS line
 		FROM covered CROSS JOIN json_to_recordset((report ->> 'sections')::json)
 			AS s (number integer, title text, title_zh text, rows json)
-		LEFT JOIN json_array_elements(s.rows) WITH ORDINALITY AS e (line, m) ON true),
+		LEFT JOIN json_array_elements(s.rows) WITH ORDINALITY AS e (line, m)
+			ON wanted OR s.number <> ALL (haops_internal.report_object_sections())),
 	replaced (key, value) AS (
-		SELECT 'databases', json_agg(name ORDER BY n) FROM covered
+		SELECT 'databases', json_agg(name ORDER BY n) FROM covered WHERE wanted
 		UNION ALL
 		SELECT 'complete', to_json(bool_and((report ->> 'complete')::boolean)
 			AND NOT EXISTS (SELECT FROM other WHERE code IS NOT NULL)) FROM covered

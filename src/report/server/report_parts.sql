@@ -8,7 +8,7 @@
 --
 -- `previous` is what the last report has kept of itself, see report.sql. The program adds the object "request", which
 -- a 1.0 catalog ignores: "from" and "to"; "scope": "all" if other databases will be asked, and "objects" in those;
--- there also "statements", as the main database has chosen them.
+-- there also "statements", as the main database has chosen them. "only" names the one other database that is wanted.
 --
 -- A part has its texts in both languages, not codes: the database that merges the parts may have another version.
 
@@ -258,6 +258,55 @@ AS $$
 $$;
 COMMENT ON FUNCTION haops_internal.report_format(json, boolean) IS 'the rows, with text in place of messages';
 
+-- The rows are kept as text, because jsonb forgets the order of the columns.
+CREATE FUNCTION haops_internal.report_section(number integer, lines json, obstacle jsonb) RETURNS jsonb
+LANGUAGE sql STABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT jsonb_object_agg(number || suffix, haops_internal.readable(coalesce(
+		to_json(haops_internal.format_message(obstacle, zh)), haops_internal.report_format(lines, zh))::text))
+	FROM (VALUES ('', false), ('_zh', true)) AS l (suffix, zh)
+$$;
+COMMENT ON FUNCTION haops_internal.report_section(integer, json, jsonb) IS
+'the rows of a section in both languages, or why there are none';
+
+CREATE FUNCTION haops_internal.report_object_queries(statements json, OUT number integer, OUT query text)
+RETURNS SETOF record
+LANGUAGE sql STABLE STRICT PARALLEL SAFE ROWS 6
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT number, query FROM haops_internal.report_sections()
+	WHERE number = ANY (haops_internal.report_object_sections()) AND NOT pg_is_in_recovery()
+		AND (number NOT IN (95, 100) OR EXISTS (SELECT FROM haops_internal.report_planned(statements)))
+$$;
+COMMENT ON FUNCTION haops_internal.report_object_queries(json) IS 'the sections that another database has to give';
+
+CREATE FUNCTION haops_internal.report_object_results(statements json,
+	OUT number integer, OUT lines text, OUT error text)
+RETURNS SETOF record
+LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE ROWS 6
+SET search_path = pg_catalog, pg_temp
+SET max_parallel_workers_per_gather = 0
+AS 'MODULE_PATHNAME', 'ha_api_report_object_results';
+COMMENT ON FUNCTION haops_internal.report_object_results(json) IS 'their rows as JSON, or their errors';
+
+CREATE FUNCTION haops_internal.report_object_rows(statements json) RETURNS jsonb
+LANGUAGE sql VOLATILE PARALLEL UNSAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT coalesce(jsonb_object_agg(key, value), '{}')
+	FROM haops_internal.report_object_results(coalesce(statements, '{}')),
+		jsonb_each(haops_internal.report_section(number, lines::json, CASE
+			WHEN pg_has_role('pg_read_all_stats', 'USAGE') THEN to_jsonb(error)
+			ELSE haops_internal.msg('report.no_privilege') END))
+$$;
+COMMENT ON FUNCTION haops_internal.report_object_rows(json) IS
+'the sections that this database gives to the report of another one';
+
+GRANT EXECUTE ON FUNCTION haops_internal.report_section(integer, json, jsonb),
+	haops_internal.report_object_queries(json), haops_internal.report_object_results(json),
+	haops_internal.report_object_rows(json) TO pg_monitor, haops_operator;
+
 -- A section that fails says why. Alerts, backups and drills are kept in pg_haops.database: that gives them to the
 -- report of another one.
 CREATE FUNCTION haops_internal.report_rows(previous json, of_database text) RETURNS jsonb
@@ -281,7 +330,7 @@ DECLARE
 	period_from pg_catalog.timestamptz := previous #>> '{request,from}';
 	period_to pg_catalog.timestamptz := coalesce((previous #>> '{request,to}')::timestamptz, clock_timestamp());
 	history_from pg_catalog.timestamptz := coalesce(period_from, now() - interval '7 days');
-	statements pg_catalog.json := previous #> '{request,statements}';
+	statements pg_catalog.json;
 	section pg_catalog.record;
 	found_rows pg_catalog.json;
 	obstacle pg_catalog.jsonb;
@@ -290,8 +339,6 @@ BEGIN
 	FOR section IN SELECT * FROM haops_internal.report_sections() s WHERE (s.each OR NOT pg_is_in_recovery())
 		AND (of_database = current_database() OR s.number = ANY (kept))
 		AND (period_from IS NOT NULL OR s.number <> ALL (of_period))
-		AND (scope <> 'objects' OR s.number = ANY (haops_internal.report_object_sections())
-			AND (s.number <> ALL (of_statements) OR EXISTS (SELECT FROM haops_internal.report_planned(statements))))
 	LOOP
 		obstacle := NULL;
 		BEGIN
@@ -307,32 +354,41 @@ BEGIN
 				obstacle := haops_internal.msg('report.no_history');
 			ELSIF section.number = ANY (of_statements) THEN
 				statements := coalesce(statements,
-					haops_internal.report_statements(history_from, period_to, period_from IS NULL, scope = 'all'));
-				obstacle := haops_internal.report_statements_obstacle(statements,
-					section.number = ANY (haops_internal.report_object_sections()), period_from IS NULL);
+					haops_internal.report_statements(history_from, period_to, period_from IS NULL,
+						CASE WHEN scope <> 'all' THEN of_database ELSE previous #>> '{request,only}' END));
+				obstacle := haops_internal.report_statements_obstacle(statements, period_from IS NULL);
 			END IF;
 			IF obstacle IS NULL THEN
 				EXECUTE format('SELECT coalesce(json_agg(r), ''[]'') FROM (SELECT * FROM (%s) q LIMIT 200) r',
 					section.query)
 				INTO found_rows USING coalesce((previous ->> 'time')::timestamptz, now() - interval '7 days'),
-					previous -> 'free' -> own, CASE WHEN scope <> 'all' THEN of_database END,
+					previous -> 'free' -> own,
+					CASE WHEN scope <> 'all' THEN of_database ELSE previous #>> '{request,only}' END,
 					coalesce(period_from, coalesce(previous ->> 'unread_since', previous ->> 'time')::timestamptz,
 						history_from), period_to, history_from, statements;
 			END IF;
 		EXCEPTION WHEN OTHERS THEN
 			obstacle := to_jsonb(left(SQLERRM, 300));
 		END;
-		-- As text, because jsonb forgets the order of the columns.
-		sections := sections || jsonb_object_agg(section.number || suffix, haops_internal.readable(coalesce(
-				to_json(haops_internal.format_message(obstacle, zh)),
-					haops_internal.report_format(found_rows, zh))::text))
-			FROM (VALUES ('', false), ('_zh', true)) AS l (suffix, zh);
+		sections := sections || haops_internal.report_section(section.number, found_rows, obstacle);
 	END LOOP;
 	RETURN sections || jsonb_strip_nulls(jsonb_build_object('statements',
 		CASE scope WHEN 'all' THEN haops_internal.readable(statements::text) END));
 END
 $$;
 COMMENT ON FUNCTION haops_internal.report_rows(json, text) IS 'the sections that this database gives to a report';
+
+-- The owner of a database without the extension may have a schema haops. Then this transaction fails at once.
+CREATE FUNCTION haops_internal.with_extension(fix text) RETURNS text
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT CASE WHEN starts_with(fix, 'SELECT * FROM haops.')
+		AND NOT EXISTS (SELECT FROM pg_extension WHERE extname = 'pg_haops')
+		THEN 'BEGIN; CREATE EXTENSION pg_haops; ' || fix || '; ROLLBACK' ELSE fix END
+$$;
+COMMENT ON FUNCTION haops_internal.with_extension(text) IS 'the statement, so that it also works without the extension';
+GRANT EXECUTE ON FUNCTION haops_internal.with_extension(text) TO pg_monitor, haops_operator;
 
 CREATE FUNCTION haops_internal.report_part(previous json) RETURNS json
 LANGUAGE sql VOLATILE STRICT PARALLEL UNSAFE
@@ -348,7 +404,8 @@ AS $$
 		'free', (SELECT json_object_agg(d.path, d.free_bytes) FROM haops.disk_space d),
 		'findings', (SELECT haops_internal.readable(coalesce(json_agg(i), '[]')::text)::json FROM (
 			SELECT "check", severity, object, concat_ws('; ', finding, haops_internal.format_message(hint)) AS finding,
-				why, CASE WHEN whole THEN fix END AS fix, undo, messages ->> 'about' AS about,
+				why, CASE WHEN whole THEN haops_internal.with_extension(fix) END AS fix,
+				undo, messages ->> 'about' AS about,
 				CASE WHEN object IS NULL THEN findings END AS more,
 				CASE WHEN octet_length((messages - '{fix,undo}'::text[])::text) < 8000 -- only the English text is cut
 				THEN haops_internal.report_format(json_build_array(json_build_object('object', messages -> 'object',
@@ -377,6 +434,8 @@ AS $$
 						WHERE m.this_server) IS NOT false
 					AND o."check" = 'disk_growth' AND now() - (previous ->> 'time')::timestamptz < '1 h'
 					AND o.object IN (SELECT path FROM haops.disk_space)) AS g (path, finding)) i))
-	FROM haops_internal.report_rows(previous, current_database()) AS r (sections)
+	FROM (SELECT CASE previous #>> '{request,scope}'
+		WHEN 'objects' THEN haops_internal.report_object_rows(previous #> '{request,statements}')
+		ELSE haops_internal.report_rows(previous, current_database()) END) AS r (sections)
 $$;
 COMMENT ON FUNCTION haops_internal.report_part(json) IS 'the figures and findings of this server';

@@ -1,10 +1,10 @@
 -- report_statements.sql: chooses the statements that a report lists, and those that it plans.
 
 -- The counters of pg_stat_statements have what is not sampled yet, but know only this server. With with_counters, a
--- statement has the figures of the source that has seen more of it. plan_all: else only those of this database.
+-- statement has the figures of the source that has seen more of it. Those of of_database are planned; NULL: of all.
 CREATE FUNCTION haops_internal.report_statements("from" timestamptz, "to" timestamptz, with_counters boolean,
-	plan_all boolean) RETURNS json
-LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
+	of_database text) RETURNS json
+LANGUAGE plpgsql VOLATILE PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$
@@ -34,7 +34,7 @@ BEGIN
 		planned AS (
 			SELECT left(query, 300) AS statement, datid, "user", queryid
 			FROM (SELECT d.oid AS datid, "user", queryid, max(query) AS query
-				FROM cost JOIN pg_database d ON d.datname = database WHERE plan_all OR database = current_database()
+				FROM cost JOIN pg_database d ON d.datname = database WHERE of_database IS NULL OR database = of_database
 				GROUP BY 1, 2, 3
 				ORDER BY "user" IN (SELECT oid::regrole::text FROM pg_roles WHERE rolsuper), sum(total_ms) DESC
 				OFFSET 0) AS c
@@ -45,7 +45,7 @@ BEGIN
 			'planned', (SELECT coalesce(json_agg(p), '[]') FROM planned p)));
 END
 $$;
-COMMENT ON FUNCTION haops_internal.report_statements(timestamptz, timestamptz, boolean, boolean) IS
+COMMENT ON FUNCTION haops_internal.report_statements(timestamptz, timestamptz, boolean, text) IS
 'the costliest statements of all members in a period';
 
 CREATE FUNCTION haops_internal.report_planned(statements json,
@@ -60,7 +60,7 @@ AS $$
 $$;
 COMMENT ON FUNCTION haops_internal.report_planned(json) IS 'those of them that are planned in this database';
 
-CREATE FUNCTION haops_internal.report_statements_obstacle(statements json, to_plan boolean, with_counters boolean)
+CREATE FUNCTION haops_internal.report_statements_obstacle(statements json, with_counters boolean)
 RETURNS jsonb
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
@@ -68,16 +68,15 @@ AS $$
 	SELECT haops_internal.msg(CASE
 		WHEN none_listed AND NOT EXISTS (SELECT FROM pg_settings WHERE name = 'pg_stat_statements.max')
 			THEN 'report.statements_not_loaded'
-		WHEN (none_listed AND with_counters
-				OR to_plan AND EXISTS (SELECT FROM haops_internal.report_planned(statements)))
+		WHEN none_listed AND with_counters
 			AND NOT EXISTS (SELECT FROM pg_extension WHERE extname = 'pg_stat_statements') THEN 'report.no_statements'
 		WHEN no_texts AND with_counters THEN 'report.statements_encoding' END)
 	FROM (SELECT count(*) = 0, bool_and(s ->> 'statement' IS NULL) FROM json_array_elements(statements -> 'listed') s)
 		AS l (none_listed, no_texts)
 $$;
-COMMENT ON FUNCTION haops_internal.report_statements_obstacle(json, boolean, boolean) IS
-'why they cannot be listed, or planned; NULL: they can';
+COMMENT ON FUNCTION haops_internal.report_statements_obstacle(json, boolean) IS
+'why they cannot be listed; NULL: they can';
 
-GRANT EXECUTE ON FUNCTION haops_internal.report_statements(timestamptz, timestamptz, boolean, boolean),
-	haops_internal.report_planned(json), haops_internal.report_statements_obstacle(json, boolean, boolean)
+GRANT EXECUTE ON FUNCTION haops_internal.report_statements(timestamptz, timestamptz, boolean, text),
+	haops_internal.report_planned(json), haops_internal.report_statements_obstacle(json, boolean)
 	TO pg_monitor, haops_operator;

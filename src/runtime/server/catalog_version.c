@@ -16,6 +16,9 @@
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
 
+bool ha_catalog_is_embedded = false;
+Datum (*ha_catalog_embedded_value)(const char *function) = NULL;
+
 HeapTuple
 ha_catalog_extension(void)
 {
@@ -40,7 +43,7 @@ ha_catalog_version(void)
 	char *version = NULL;
 	bool is_null;
 
-	if (HeapTupleIsValid(tuple))
+	if (HeapTupleIsValid(tuple) && !ha_catalog_is_embedded)
 		version = TextDatumGetCString(
 			heap_getattr(tuple, Anum_pg_extension_extversion, RelationGetDescr(relation), &is_null));
 	table_close(relation, AccessShareLock);

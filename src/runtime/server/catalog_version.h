@@ -8,7 +8,13 @@
 
 #include "runtime/server/compat.h"
 
-/* NULL if the extension is not installed. */
+/* This process uses the definitions that the library contains, whatever is installed; see embedded/embedded.h. */
+extern bool ha_catalog_is_embedded;
+
+/* Set then, for C code that would otherwise call a function of haops_internal by its OID; see embedded/call.h. */
+extern Datum (*ha_catalog_embedded_value)(const char *function);
+
+/* NULL if the extension is not installed, or is ignored. */
 extern char *ha_catalog_version(void);
 
 /* False if the extension is not installed. Code that needs an object names the version that introduced it. */

@@ -294,6 +294,15 @@ ha_archive_by_shell(const char *file, const char *path)
 #define ha_table_hook_pass(hook) (hook)(root, relation, inhparent, rel)
 #endif
 
+/* The last argument of post_parse_analyze_hook, and what a tuple descriptor needs after its last entry. */
+#if PG_VERSION_NUM >= 190000
+#define HA_JUMBLE_STATE const JumbleState
+#define ha_tupdesc_finalize(tupdesc) TupleDescFinalize(tupdesc)
+#else
+#define HA_JUMBLE_STATE JumbleState
+#define ha_tupdesc_finalize(tupdesc) ((void) (tupdesc))
+#endif
+
 /* The scanner of SQL says nothing of backslashes; since 19 it never does. */
 #if PG_VERSION_NUM >= 190000
 #define ha_scanner_be_quiet(extra) ((void) (extra))

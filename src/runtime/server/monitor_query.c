@@ -11,6 +11,7 @@
 #include "pgtools/schema.h"
 #include "pgstat.h"
 #include "runtime/server/catalog_version.h"
+#include "runtime/server/embedded/embedded.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
@@ -71,7 +72,8 @@ ha_monitor_enter_schema(void)
 	ha_catalog_require_supported();
 	SetUserIdAndSecContext(get_role_oid("haops_worker", false),
 						   SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
-	lock_schemas();
+	if (!ha_catalog_is_embedded)
+		lock_schemas();
 }
 
 SPIPlanPtr
@@ -118,8 +120,9 @@ run(const char *query, int count, const char *const *value, int32 limit_ms, bool
 		datum[i] = CStringGetTextDatum(value[i]);
 	}
 	pgstat_report_activity(STATE_RUNNING, query);
-	if ((keeps_plan ? SPI_execute_plan(ha_monitor_plan(query, count, TEXTOID), datum, NULL, false, 1) :
-					  SPI_execute_with_args(query, count, type, datum, NULL, false, 1)) != SPI_OK_SELECT)
+	if ((keeps_plan ?
+			 SPI_execute_plan(ha_monitor_plan(query, count, TEXTOID), datum, NULL, false, 1) :
+			 SPI_execute_with_args(ha_embedded_expand(query), count, type, datum, NULL, false, 1)) != SPI_OK_SELECT)
 		elog(ERROR, "\"%s\" is no query", query);
 	if (SPI_processed > 0)
 		text = SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1);

@@ -9,6 +9,7 @@
 #include "pgstat.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
+#include "utils/timeout.h"
 
 #define SHARED_MS 100
 
@@ -46,4 +47,20 @@ ha_monitor_commit_if_old(void)
 {
 	if (TimestampDifferenceExceeds(GetCurrentTransactionStartTimestamp(), GetCurrentTimestamp(), SHARED_MS))
 		ha_monitor_commit();
+}
+
+char *
+ha_monitor_catch_error(MemoryContext caller)
+{
+	ErrorData *error;
+
+	MemoryContextSwitchTo(caller);
+	HOLD_INTERRUPTS();
+	disable_all_timeouts(false);
+	error = CopyErrorData();
+	FlushErrorState();
+	AbortCurrentTransaction();
+	RESUME_INTERRUPTS();
+	MemoryContextSwitchTo(caller);
+	return error->message;
 }

@@ -14,4 +14,7 @@ extern void ha_monitor_commit(void);
 /* Between queries: they also share now(), and the copy of the statistics. */
 extern void ha_monitor_commit_if_old(void);
 
+/* In PG_CATCH: ends the transaction, and returns the error's message in the context `caller`, which is then current. */
+extern char *ha_monitor_catch_error(MemoryContext caller);
+
 #endif

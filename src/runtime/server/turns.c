@@ -81,18 +81,10 @@ guarded_turn(const HaTurns *turns)
 	}
 	PG_CATCH();
 	{
-		ErrorData *error;
+		const char *message = ha_monitor_catch_error(of_turn);
 
-		MemoryContextSwitchTo(of_turn);
-		HOLD_INTERRUPTS();
-		disable_all_timeouts(false);
-		error = CopyErrorData();
-		FlushErrorState();
-		AbortCurrentTransaction();
-		RESUME_INTERRUPTS();
-		MemoryContextSwitchTo(of_turn);
 		turns->failed();
-		complain(turns, error->message);
+		complain(turns, message);
 	}
 	PG_END_TRY();
 	pgstat_report_stat(true);

@@ -9,7 +9,14 @@
 #include "utils/guc.h"
 
 bool ha_preflight_member = false;
-HaWorkerCallbacks ha_workers_callbacks;
+
+/* Without preloading there is no fence to tell. */
+static void
+do_nothing(void)
+{
+}
+
+HaWorkerCallbacks ha_workers_callbacks = {do_nothing, do_nothing};
 
 #define RESTART_S 1
 
@@ -34,6 +41,7 @@ static const struct
 	[HA_WORKER_RULES] = {"rules", "ha_worker_rules_main", .connects = true},
 	[HA_WORKER_LOGIN] = {"login", "ha_worker_login_main", .connects = true, .only_member = true},
 	[HA_WORKER_JOB] = {"monitor job", "ha_worker_job_main", .connects = true},
+	[HA_WORKER_VISIT] = {"visit", "ha_worker_visit_main", .connects = true, .unreserved = true},
 	[HA_WORKER_UPGRADE] = {"upgrade", "ha_extension_update_main", .connects = true, .unreserved = true},
 };
 

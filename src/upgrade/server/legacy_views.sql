@@ -4,7 +4,7 @@ CREATE VIEW haops.roles AS SELECT * FROM haops_internal.role_table();
 COMMENT ON VIEW haops.roles IS 'deprecated: the roles of a member and the transitions between them';
 
 CREATE VIEW haops.index_usage_member WITH (security_invoker) AS
-	SELECT member, is_primary, counted_since, taken_at, fault FROM haops_internal.index_usage_member;
+	SELECT member, is_primary, counted_since, taken_at, fault FROM haops_internal.index_history_member;
 COMMENT ON VIEW haops.index_usage_member IS 'deprecated: see haops.unused_indexes';
 
 CREATE VIEW haops.alert_delivery WITH (security_invoker) AS

@@ -197,7 +197,7 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 [HA_SAMPLE_WATCHED] = {"watched", 2, COLUMNS(
 	LABEL("database", NULL),
 	GAUGE("haops_database_watched", NULL,
-		  "1 if rules and metrics cover its tables, 0 if it lacks the current extension."),
+		  "1 if rules and metrics cover its tables, 0 if a worker cannot log in to it."),
 	PAGE("state", NULL)),
 	NULL, NULL},
 

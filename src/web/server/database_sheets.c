@@ -135,10 +135,9 @@ ha_database_sheets_watched(HaSheet *sheet)
 	ha_sheet_begin(sheet, 3);
 	for (uint32 i = 0; i < list->count; i++)
 	{
-		HaDatabaseState state = list->database[i].state;
-		const char *watched = state == HA_DATABASE_WATCHED ? "1" : "0";
-		const char *cell[] = {NameStr(list->database[i].name), state != HA_DATABASE_NOT_CHECKED ? watched : NULL,
-							  ha_database_state_name[state]};
+		const HaDatabase *database = &list->database[i];
+		const char *watched = ha_database_is_watched(database) ? "1" : database->login_fails ? "0" : NULL;
+		const char *cell[] = {NameStr(database->name), watched, ha_database_state_name(database)};
 
 		ha_sheet_add(sheet, cell);
 	}

@@ -1,4 +1,4 @@
-# Rules and table metrics cover every database that has the extension, and their jobs are in nobody's way.
+# Rules and table metrics cover every database, with the extension or without, and their jobs are in nobody's way.
 use strict;
 use warnings;
 use Test::More;
@@ -50,17 +50,19 @@ sql_in('postgres', 'CREATE ROLE app CREATEDB; CREATE ROLE author IN ROLE haops_o
 sql_in($_, 'SET client_encoding = UTF8',
 	q{CREATE TABLE orders AS SELECT 95 AS value; GRANT SELECT ON orders TO PUBLIC;
 	CREATE SEQUENCE "café" AS int; SELECT setval('café', 900000000)}) for qw(postgres shop latin);
+sql_in('latin', 'CREATE EXTENSION pg_haops');
 
-subtest 'a database is watched from CREATE EXTENSION on' => sub {
-	until_row("haops.databases WHERE database = 'shop' AND state = 'no extension' AND NOT watched", 'the view');
-	until_metrics(sub { /^haops_database_watched\{database="shop"\} 0$/m }, 'the metric');
+subtest 'a database is watched from its creation on' => sub {
+	until_row("haops.databases WHERE database = 'shop' AND state = 'watched' AND watched", 'the view');
+	until_metrics(sub { /^haops_database_watched\{database="shop"\} 1$/m }, 'the metric');
 	enable('sequence_ends', 'threshold = 40');
-	sql_in($_, 'CREATE EXTENSION pg_haops') for qw(shop latin);
 	until_alert('sequence_ends', $_, 'firing') for qw(postgres shop latin);
 	is($story->sql(q{SELECT count(*) FROM haops.alerts WHERE labels ->> 'sequence' = 'café'}), 3,
 		'one alert each, in our encoding');
-	until_row("haops.alert_notification WHERE content ->> 'remedy' = 'TABLE haops_brief.sequences; -- psql -d shop'",
+	until_row("haops.alert_notification WHERE content ->> 'remedy' = 'TABLE haops_brief.sequences; -- psql -d latin'",
 		'the remedy says where to run it');
+	until_row("haops.alert_notification WHERE content ->> 'remedy' ~ '^-- .* pg_haops report --database shop\$'",
+		'and needs no view where there is none');
 	until_metrics(sub { /^pg_stat_user_tables_n_tup_ins\{datname="shop",database="shop",.*"orders"\} 1$/m },
 		'its tables have metrics');
 	unlike($cluster->ask('n1', '/metrics')->{content}, qr/schemaname="haops|^pg_exporter_last_scrape_error 1/m,

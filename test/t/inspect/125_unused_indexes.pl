@@ -57,7 +57,7 @@ is(verdict('t_a'), 'insufficient history', 'UN6 an index that no sample has seen
 like(field('why', 't_a'), qr/^not in any sample yet/, 'UN6 and why');
 take();
 is(verdict('t_a'), 'unused', 'no scan');
-sql('UPDATE haops_internal.index_usage_member SET in_database = 1');
+sql("UPDATE haops_internal.$_ SET in_database = 2") for qw(index_usage_member index_usage index_seen);
 is(verdict('t_a'), 'insufficient history', 'a copy of the database has the samples, and not the counters');
 my $copied = sql('SELECT clock_timestamp()');
 take();

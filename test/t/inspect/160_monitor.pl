@@ -1,4 +1,4 @@
-# The monitor: takes samples in every database that has the extension, when they are due; a sample that fails is told
+# The monitor: takes samples in every database, when they are due; a sample that fails is told
 # and tried again; nobody waits for it, and on a standby and on a member without the lease it rests.
 use strict;
 use warnings;
@@ -22,12 +22,11 @@ sub samples { return sql('SELECT count(*) FROM haops.cache_hit') }
 
 sql('CREATE DATABASE without');
 sql('CREATE EXTENSION pg_haops');
-# Where it found no extension, the monitor looks again after a minute.
 $server->until_true(sub { samples() >= 2 && run_of('postgres', 'health') eq 'done' },
 	'samples are taken, again and again', 120);
 is(run_of('postgres', 'statements'), 'done', 'a sample, and that it was taken');
 $server->until_true(sub { run_of('without', 'health') ne '' }, 'the other database is looked at');
-is(run_of('without', 'health'), 'no extension', 'a database without the extension: said');
+is(run_of('without', 'health'), 'done', 'a database needs no extension for that');
 is(sql("SELECT count(*) FROM haops.monitor WHERE database LIKE 'template%'"), '0', 'templates are left alone');
 is(sql("SELECT count(*) FROM haops.monitor WHERE sample = 'indexes'"), '0', 'an interval of zero: never');
 cmp_ok(sql("SELECT max(took) < interval '5 seconds' FROM haops.monitor"), 'eq', 't', 'it takes no time to speak of');
@@ -69,7 +68,6 @@ undef $server;
 my $cluster = HaOps->new(nodes => 3, options => 'pg_haops.health_interval = 1s');
 my ($leader) = $cluster->leader;
 my ($standby) = $cluster->others($leader);
-# A database of its own: one that was seen without the extension is not looked at again for a minute.
 sub count_of
 {
 	my ($name, $from) = @_;

@@ -22,7 +22,7 @@ my $shop = $server->session('n1', dbname => 'shop');
 $shop->do('ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO app');
 
 subtest 'install-extension' => sub {
-	like(command('report'), qr/^1.*run pg_haops install-extension/s, 'the report asks for it');
+	like(command('report'), qr/^1.*run CREATE EXTENSION pg_haops/s, 'the report asks for it');
 	like(command('install-extension'), qr/^1.*shop: installed.*database feed: .*everything.*failed: 1/s,
 		'it goes on after a database that fails');
 	$shop->do(qq{CREATE DATABASE "$odd"});
@@ -93,7 +93,7 @@ subtest 'all databases' => sub {
 	like($report, qr/critical\*\* public.spent \(sequences, database $_,/, "a finding in $_")
 	  for 'shop', "&lt;b&gt;it's";
 	is(scalar(() = $report =~ /\*\* subscription prices in database shop/g), 1, 'a failing subscription, once');
-	like($report, qr/not watched.*\| feed \|/, 'a database without the extension');
+	like($report, qr/databases .*\bfeed\b/, 'a database without the extension');
 	like($report, qr/monthend/, 'a statement that only the history has');
 	is($shop->do("SELECT count(*) FROM pg_stat_statements WHERE query ~ 'report_|^SET '"), 0, 'it is not counted');
 };

@@ -236,4 +236,23 @@ subtest 'default rules that differ from those of the last release' => sub
 		. ' FROM dumped d'), qr/WARNING: +your rule "taken" replaces the default rule/, 'so does a restored one');
 	is($db->do($rules), $expected, 'a dump of the last release is restored in the same way');
 };
+
+subtest 'the index usage of a database moves to pg_haops.database' => sub
+{
+	my $db = database('own_usage', "VERSION '$releases[-1][0]'");
+	my $since = "SELECT counted_since::date, verdict FROM haops.unused_indexes WHERE index = 'idle'";
+	my $kept = "SELECT count(*) FROM haops_internal.index_seen WHERE seen_at = '2020-01-02'";
+
+	$db->do(q{CREATE TABLE t (i int); CREATE INDEX idle ON t (i); SELECT haops_internal.index_usage_take();
+		UPDATE haops_internal.index_seen SET seen_at = '2020-01-02' WHERE index_relation = 'idle'::regclass});
+	my $before = $db->do($since);
+	$db->do($update);
+	is($db->do($since), $before, 'the update keeps it');
+	$server->sql('n1', $_) for 'CREATE EXTENSION IF NOT EXISTS pg_haops', 'ALTER SYSTEM SET pg_haops.monitor = on',
+	  'SELECT pg_reload_conf()';
+	ok($server->until_true(sub { $server->sql('n1', $kept) }, 'it is moved', 180), 'the next sample moves it');
+	$db->do('DROP EXTENSION pg_haops; CREATE EXTENSION pg_haops');
+	is($db->do("SELECT count(*) FROM jsonb_each(haops_internal.index_history() -> 'seen')
+		WHERE (value ->> 0)::timestamptz = '2020-01-02'"), 1, 'and DROP EXTENSION does not lose it');
+};
 done_testing();

@@ -33,9 +33,12 @@ sub in_shop
 $server->set('n1', "pg_haops.web_address = '" . $server->web('n1') . "'");
 $server->sql('n1', $_) for 'CREATE DATABASE shop', q{CREATE EXTENSION pg_haops; CREATE TABLE orders (hidden int);
 	UPDATE haops.alert_rule SET enabled = name ~ 'sequence', every = '1 s', pending_for = '1 h'};
+my $locker = $server->session('n1', dbname => 'shop');
+$locker->do('BEGIN; LOCK pg_class');
 my $now = until_document('/now.json', 'shop is not watched', sub { "@{ $_->{unwatched} }" eq 'shop' });
-is($now->{verdict}{level}, 'ok', 'for programs, a database without the extension does not change the verdict');
-in_shop(q{CREATE TABLE t (id serial); SELECT setval('t_id_seq', 2140000000); CREATE EXTENSION pg_haops});
+is($now->{verdict}{level}, 'ok', 'for programs, a database that no job reaches does not change the verdict');
+$locker->do('ROLLBACK');
+in_shop(q{CREATE TABLE t (id serial); SELECT setval('t_id_seq', 2140000000)});
 $now = until_document('/now.json', 'a finding', sub { @{ $_->{findings} } });
 is("@{ $now->{verdict} }{qw(code level)} $now->{findings}[0]{db}", 'findings critical shop', 'so does a finding');
 

@@ -24,6 +24,13 @@ AS 'MODULE_PATHNAME', 'ha_api_row_widths';
 COMMENT ON FUNCTION haops_internal.row_widths(boolean) IS
 'average width of the rows of each table, or of the entries of each index, from the statistics of ANALYZE';
 
+CREATE FUNCTION haops_internal.statistics_age(relation oid) RETURNS integer
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_statistics_age';
+COMMENT ON FUNCTION haops_internal.statistics_age(oid) IS
+'age of the transaction that last wrote the statistics of a table; NULL: it has none';
+GRANT EXECUTE ON FUNCTION haops_internal.statistics_age(oid) TO pg_monitor, haops_operator;
+
 -- May all rows have changed since the last ANALYZE? Standbys and new leaders have no counters that say so. But TRUNCATE
 -- writes a new row of pg_class, where VACUUM and ANALYZE write in place (15 to 19; story 156).
 CREATE VIEW haops_internal.old_statistics AS
@@ -32,8 +39,7 @@ CREATE VIEW haops_internal.old_statistics AS
 		WHEN pg_catalog.pg_stat_get_mod_since_analyze(c.oid) >= greatest(c.reltuples, 1000) THEN true
 		WHEN c.relfilenode NOT IN (0, c.oid)
 			AND pg_catalog.pg_stat_get_analyze_count(c.oid) + pg_catalog.pg_stat_get_autoanalyze_count(c.oid) = 0
-		THEN pg_catalog.age(c.xmin) < (SELECT pg_catalog.min(pg_catalog.age(s.xmin)) FROM pg_catalog.pg_statistic s
-			WHERE s.starelid = c.oid) END;
+		THEN pg_catalog.age(c.xmin) < haops_internal.statistics_age(c.oid) END;
 COMMENT ON VIEW haops_internal.old_statistics IS 'tables whose statistics may be of other rows than they have';
 COMMENT ON COLUMN haops_internal.old_statistics.relation IS 'OID of the table';
 

@@ -26,6 +26,7 @@
 #include "utils/rel.h"
 
 PG_FUNCTION_INFO_V1(ha_api_row_widths);
+PG_FUNCTION_INFO_V1(ha_api_statistics_age);
 
 /* A catalog in the order of an index, with one row read ahead. */
 typedef struct Reader
@@ -366,4 +367,29 @@ ha_api_row_widths(PG_FUNCTION_ARGS)
 	reader_close(&readers.statistic);
 	reader_close(&readers.attribute);
 	return (Datum) 0;
+}
+
+/* haops_internal.statistics_age(oid) is in C because a view without an owner cannot read pg_statistic. */
+Datum
+ha_api_statistics_age(PG_FUNCTION_ARGS)
+{
+	Relation statistics = table_open(StatisticRelationId, AccessShareLock);
+	int32 least = PG_INT32_MAX;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple row;
+
+	ScanKeyInit(&key, Anum_pg_statistic_starelid, BTEqualStrategyNumber, F_OIDEQ, PG_GETARG_DATUM(0));
+	scan = systable_beginscan(statistics, StatisticRelidAttnumInhIndexId, true, NULL, 1, &key);
+	fcinfo->isnull = true;
+	while (HeapTupleIsValid(row = systable_getnext(scan)))
+	{
+		Datum age = DirectFunctionCall1(xid_age, TransactionIdGetDatum(HeapTupleHeaderGetRawXmin(row->t_data)));
+
+		least = Min(least, DatumGetInt32(age));
+		fcinfo->isnull = false;
+	}
+	systable_endscan(scan);
+	table_close(statistics, AccessShareLock);
+	PG_RETURN_INT32(least);
 }

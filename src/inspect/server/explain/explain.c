@@ -24,6 +24,7 @@
 #include "nodes/nodeFuncs.h"
 #include "nodes/pg_list.h"
 #include "runtime/server/catalog_version.h"
+#include "runtime/server/embedded/embedded.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -96,8 +97,8 @@ read_from(const char *source, int64 queryid)
 	Oid type = INT8OID;
 	Datum value = Int64GetDatum(queryid);
 
-	if (SPI_execute_with_args(psprintf(STATEMENTS, source, MyDatabaseId), 1, &type, &value, NULL, true, 0) !=
-		SPI_OK_SELECT)
+	if (SPI_execute_with_args(ha_embedded_expand(psprintf(STATEMENTS, source, MyDatabaseId)), 1, &type, &value, NULL,
+							  true, 0) != SPI_OK_SELECT)
 		elog(ERROR, "the statement could not be read");
 	return SPI_tuptable;
 }
@@ -127,12 +128,13 @@ ha_explain_read(int64 queryid, int *count)
 
 	ha_catalog_require_supported();
 	SPI_connect();
-	if (SPI_execute(INSTALLED, true, 1) != SPI_OK_SELECT || SPI_processed == 0)
+	rows = find_statements(queryid);
+	if (rows->numvals == 0 && !ha_catalog_is_embedded &&
+		(SPI_execute(INSTALLED, true, 1) != SPI_OK_SELECT || SPI_processed == 0))
 		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("pg_stat_statements is not installed in database \"%s\"", get_database_name(MyDatabaseId)),
 				errhint("Add it to shared_preload_libraries, restart the server, and run"
 						" CREATE EXTENSION pg_stat_statements."));
-	rows = find_statements(queryid);
 	if (rows->numvals == 0)
 		ereport(ERROR, errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("no statement has the queryid " INT64_FORMAT, queryid),
 				errhint("See haops_brief.slow_statements. The entry may have been evicted or reset. Statements of"

@@ -1,152 +1,34 @@
 -- index_usage.sql: indexes that no member uses. PostgreSQL counts index scans on each server separately.
 
-CREATE TABLE haops_internal.index_usage_member (
-	member text PRIMARY KEY, is_primary boolean NOT NULL, counted_since timestamptz, taken_at timestamptz, fault text,
-	fed_other_at timestamptz, in_database oid);
-COMMENT ON TABLE haops_internal.index_usage_member IS
-'members whose index counters were sampled, the start of these counters, and when a standby that is no member
-followed them last; a copy of a database has these rows, and not its counters';
-
-CREATE TABLE haops_internal.index_usage (
-	member text NOT NULL, index_relation oid NOT NULL, scans bigint NOT NULL, tuples_read bigint NOT NULL,
-	tuples_fetched bigint NOT NULL, last_scan timestamptz, PRIMARY KEY (member, index_relation));
-COMMENT ON TABLE haops_internal.index_usage IS 'index scan counters of each member, from its last sample';
-
-CREATE TABLE haops_internal.index_seen (
-	index_relation oid PRIMARY KEY, seen_at timestamptz NOT NULL, whole_table oid NOT NULL);
-COMMENT ON TABLE haops_internal.index_seen IS 'since when each index of this database is watched';
-
--- When an index that was in use goes, or its partition, its queries turn to the others: their past says nothing.
-CREATE VIEW haops_internal.index_usage_outdated AS
-	SELECT g.whole_table FROM haops_internal.index_seen g JOIN haops_internal.index_usage u USING (index_relation)
-	LEFT JOIN pg_catalog.pg_index i ON i.indexrelid = g.index_relation
-	WHERE g.whole_table IS DISTINCT FROM coalesce(pg_catalog.pg_partition_root(i.indrelid)::oid, i.indrelid);
-COMMENT ON VIEW haops_internal.index_usage_outdated IS 'tables whose indexes are watched anew from the next sample on';
-COMMENT ON COLUMN haops_internal.index_usage_outdated.whole_table IS 'OID of the table';
-
--- ---- Samples ----
-
--- The monitor asks every member the same query. pg_stat_database shows a manual reset of the counters. A crash resets
--- all counters of the server at once, which shows only in the server-wide ones. The answer contains ages, not times,
--- because clocks differ. Without track_counts nothing is counted: the counters then start now, again and again.
-CREATE FUNCTION haops_internal.index_usage_query() RETURNS text
-LANGUAGE sql STABLE STRICT PARALLEL SAFE
-SET search_path = pg_catalog, pg_temp
-AS $$
-	SELECT format($query$
-		SELECT pg_catalog.json_build_object(
-			'counted_s', CASE WHEN NOT pg_catalog.current_setting('track_counts')::boolean OR EXISTS (
-					SELECT FROM pg_catalog.pg_db_role_setting s, pg_catalog.unnest(s.setconfig) AS c (line)
-					WHERE s.setdatabase IN (0, d.datid) AND c.line ~* '^track_counts=(of|[fn0])') THEN 0
-				ELSE extract(epoch FROM pg_catalog.clock_timestamp() - greatest(d.stats_reset,
-					least(b.stats_reset, a.stats_reset, w.stats_reset)))::float8 END,
-			'feeds_other', EXISTS (SELECT FROM pg_catalog.pg_stat_replication r JOIN pg_catalog.pg_stat_activity y
-					USING (pid) WHERE y.datid IS NULL AND r.usename !~ '^haops_' AND r.replay_lsn IS NOT NULL),
-			'indexes', (SELECT pg_catalog.json_agg(pg_catalog.json_build_array(i.indexrelid::bigint,
-					pg_catalog.pg_stat_get_numscans(i.indexrelid), pg_catalog.pg_stat_get_tuples_returned(i.indexrelid),
-					pg_catalog.pg_stat_get_tuples_fetched(i.indexrelid), %s))
-				FROM pg_catalog.pg_index i
-				WHERE i.indexrelid >= 16384 AND pg_catalog.pg_stat_get_numscans(i.indexrelid) > 0))
-		FROM pg_catalog.pg_stat_bgwriter b, pg_catalog.pg_stat_archiver a, pg_catalog.pg_stat_wal w,
-			pg_catalog.pg_stat_database d
-		WHERE d.datname = pg_catalog.current_database()$query$,
-		CASE WHEN current_setting('server_version_num')::int >= 160000
-			THEN 'extract(epoch FROM pg_catalog.clock_timestamp() -'
-				|| ' pg_catalog.pg_stat_get_lastscan(i.indexrelid))::float8'
-			ELSE 'NULL' END)
-$$;
-COMMENT ON FUNCTION haops_internal.index_usage_query() IS
-'query that reads the index counters of a member, as one row and column';
-
-CREATE FUNCTION haops_internal.index_usage_store(of_member text, answer json) RETURNS void
-LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED
-SET search_path = pg_catalog, pg_temp
-AS $$
-	WITH said AS MATERIALIZED (
-		SELECT (e ->> 0)::oid AS index_relation, (e ->> 1)::bigint AS scans, (e ->> 2)::bigint AS tuples_read,
-			(e ->> 3)::bigint AS tuples_fetched,
-			clock_timestamp() - make_interval(secs => (e ->> 4)::float8) AS last_scan
-		FROM json_array_elements(CASE json_typeof(answer -> 'indexes') WHEN 'array' THEN answer -> 'indexes' END) AS e),
-	forgotten AS (
-		DELETE FROM haops_internal.index_usage u WHERE u.member = of_member
-			AND NOT EXISTS (SELECT FROM said s WHERE s.index_relation = u.index_relation))
-	INSERT INTO haops_internal.index_usage AS u
-	SELECT of_member, s.index_relation, s.scans, s.tuples_read, s.tuples_fetched, s.last_scan FROM said s
-	ON CONFLICT (member, index_relation) DO UPDATE SET (scans, tuples_read, tuples_fetched, last_scan) =
-		(excluded.scans, excluded.tuples_read, excluded.tuples_fetched, excluded.last_scan)
-	WHERE (u.scans, u.tuples_read, u.tuples_fetched) IS DISTINCT FROM
-		(excluded.scans, excluded.tuples_read, excluded.tuples_fetched);
-
-	UPDATE haops_internal.index_usage_member SET taken_at = clock_timestamp(), fault = NULL,
-		counted_since = CASE WHEN since IS NOT NULL THEN greatest(counted_since, since) END,
-		fed_other_at = CASE WHEN (answer ->> 'feeds_other')::boolean THEN clock_timestamp() ELSE fed_other_at END
-	FROM (SELECT clock_timestamp() - make_interval(secs => (answer ->> 'counted_s')::float8)) AS c (since)
-	WHERE member = of_member
-$$;
-COMMENT ON FUNCTION haops_internal.index_usage_store(text, json) IS
-'stores the answer of a member to haops_internal.index_usage_query()';
-
-CREATE FUNCTION haops_internal.index_usage_missed(of_member text, why text) RETURNS void
-LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED
-SET search_path = pg_catalog, pg_temp
-AS $$ UPDATE haops_internal.index_usage_member SET fault = why WHERE member = of_member $$;
-COMMENT ON FUNCTION haops_internal.index_usage_missed(text, text) IS
-'stores why a member did not answer haops_internal.index_usage_query()';
-
-CREATE FUNCTION haops_internal.index_usage_take() RETURNS void
-LANGUAGE plpgsql VOLATILE STRICT PARALLEL RESTRICTED
-SET search_path = pg_catalog, pg_temp
-AS $$
-DECLARE
-	answer pg_catalog.json;
-	here pg_catalog.oid := (SELECT oid FROM pg_database WHERE datname = current_database());
-BEGIN
-	-- The counters of a member go with it. What it has used, or may have since its last sample, is watched anew.
-	DELETE FROM haops_internal.index_usage_member m
-	WHERE m.member NOT IN (SELECT d.member FROM haops_internal.data_members() d) OR m.in_database <> here;
-	IF FOUND THEN
-		UPDATE haops_internal.index_seen SET seen_at = clock_timestamp();
-	END IF;
-	DELETE FROM haops_internal.index_usage u
-	WHERE u.member NOT IN (SELECT m.member FROM haops_internal.index_usage_member m);
-	INSERT INTO haops_internal.index_usage_member AS m (member, is_primary, in_database)
-	SELECT d.member, d.this_server, here FROM haops_internal.data_members() d
-	ON CONFLICT (member) DO UPDATE SET is_primary = excluded.is_primary WHERE m.is_primary <> excluded.is_primary;
-
-	UPDATE haops_internal.index_seen SET seen_at = clock_timestamp()
-	WHERE whole_table IN (TABLE haops_internal.index_usage_outdated);
-	DELETE FROM haops_internal.index_seen s WHERE NOT EXISTS (SELECT FROM pg_index i
-		WHERE i.indexrelid = s.index_relation AND s.whole_table = coalesce(pg_partition_root(i.indrelid), i.indrelid));
-	INSERT INTO haops_internal.index_seen
-	SELECT i.indexrelid, clock_timestamp(), coalesce(pg_partition_root(i.indrelid), i.indrelid) FROM pg_index i
-	WHERE i.indexrelid >= 16384 AND i.indisvalid AND NOT EXISTS (
-		SELECT FROM haops_internal.index_seen s WHERE s.index_relation = i.indexrelid);
-	EXECUTE haops_internal.index_usage_query() INTO answer;
-	PERFORM haops_internal.index_usage_store(d.member, answer) FROM haops_internal.data_members() d WHERE d.this_server;
-END
-$$;
-COMMENT ON FUNCTION haops_internal.index_usage_take() IS
-'samples the index counters of this server; the monitor then asks the other members';
-
--- ---- The verdicts ----
-
 CREATE VIEW haops_internal.unused_indexes AS
 	WITH RECURSIVE up AS (		-- partitions of an index are judged with it
 		SELECT h.inhrelid AS leaf, h.inhparent AS top
 		FROM pg_catalog.pg_inherits h JOIN pg_catalog.pg_index i ON i.indexrelid = h.inhrelid
 		UNION ALL
 		SELECT u.leaf, h.inhparent FROM up u JOIN pg_catalog.pg_inherits h ON h.inhrelid = u.top),
+	kept AS MATERIALIZED (SELECT haops_internal.index_history() AS history),
+	sample AS (
+		SELECT e ->> 0 AS member, (e ->> 1)::oid AS index_relation, (e ->> 2)::bigint AS scans,
+			(e ->> 3)::bigint AS tuples_read, (e ->> 4)::timestamptz AS last_scan
+		FROM pg_catalog.jsonb_array_elements((SELECT nullif(history -> 'usage', 'null') FROM kept)) e),
+	sampled_member AS (
+		SELECT * FROM pg_catalog.jsonb_to_recordset((SELECT history -> 'members' FROM kept)) AS m (member text,
+			is_primary boolean, counted_since timestamptz, taken_at timestamptz, fault text, fed_other_at timestamptz)),
+	outdated AS (		-- an index that was in use is gone, so the next sample will watch the others anew
+		SELECT g.whole_table FROM sample u LEFT JOIN pg_catalog.pg_index i ON i.indexrelid = u.index_relation,
+			LATERAL (SELECT ((SELECT history -> 'seen' FROM kept) -> u.index_relation::text ->> 1)::oid) g (whole_table)
+		WHERE g.whole_table <> coalesce(pg_catalog.pg_partition_root(i.indrelid)::oid, i.indrelid, 0)),
 	counted AS (
 		SELECT coalesce(p.top, u.index_relation) AS index_relation, u.member, pg_catalog.sum(u.scans)::bigint AS scans,
 			pg_catalog.sum(u.tuples_read)::bigint AS tuples_read, pg_catalog.max(u.last_scan) AS last_scan
-		FROM haops_internal.index_usage u LEFT JOIN up p ON p.leaf = u.index_relation
+		FROM sample u LEFT JOIN up p ON p.leaf = u.index_relation
 		GROUP BY 1, 2),
 	usage AS (
 		SELECT c.index_relation, pg_catalog.sum(c.scans)::bigint AS scans,
 			pg_catalog.sum(c.tuples_read)::bigint AS tuples_read, pg_catalog.max(c.last_scan) AS last_scan,
 			coalesce(pg_catalog.sum(c.scans) FILTER (WHERE m.is_primary), 0) AS on_primary,
 			pg_catalog.jsonb_object_agg(c.member, c.scans) AS scans_by_member
-		FROM counted c JOIN haops_internal.index_usage_member m ON m.member = c.member
+		FROM counted c JOIN sampled_member m ON m.member = c.member
 		GROUP BY c.index_relation),
 	heard AS (
 		SELECT pg_catalog.max(m.counted_since) AS counted_since, pg_catalog.max(m.fed_other_at) AS fed_other_at,
@@ -161,8 +43,7 @@ CREATE VIEW haops_internal.unused_indexes AS
 			coalesce((SELECT CASE p.source WHEN 'database' THEN greatest(p.setting::bigint, 366 * 86400)
 				ELSE p.setting::bigint END FROM pg_catalog.pg_settings p WHERE p.name = 'pg_haops.unused_index_after'),
 				2592000)::double precision * interval '1 second' AS needed
-		FROM haops_internal.index_usage_member m JOIN pg_catalog.pg_database d ON d.oid = m.in_database
-		WHERE d.datname = pg_catalog.current_database()),
+		FROM sampled_member m),
 	judged AS (
 		SELECT n.nspname, t.relname AS table_name, c.relname, c.relkind, i.indexrelid, i.indrelid,
 			coalesce(u.scans, 0) AS scans, coalesce(u.tuples_read, 0) AS tuples_read, u.last_scan,
@@ -171,7 +52,7 @@ CREATE VIEW haops_internal.unused_indexes AS
 			u.scans IS NULL AND (pg_catalog.pg_stat_get_numscans(i.indexrelid) > 0
 				OR i.indexrelid IN (SELECT up.top FROM up WHERE pg_catalog.pg_stat_get_numscans(up.leaf) > 0)) AS woken,
 			w.members IS NOT NULL AND s.seen_at IS NOT NULL
-				AND s.whole_table NOT IN (TABLE haops_internal.index_usage_outdated) AS sampled,
+				AND s.whole_table NOT IN (TABLE outdated) AS sampled,
 			s.seen_at > w.counted_since AS young,
 			EXISTS (SELECT FROM pg_catalog.pg_inherits h WHERE h.inhrelid = t.oid) AS of_partition,
 			t.relkind = 'r' AND t.relhassubclass AS of_parent,
@@ -188,7 +69,9 @@ CREATE VIEW haops_internal.unused_indexes AS
 		JOIN pg_catalog.pg_class t ON t.oid = i.indrelid
 		JOIN pg_catalog.pg_namespace n ON n.oid = t.relnamespace
 		LEFT JOIN usage u ON u.index_relation = i.indexrelid
-		LEFT JOIN haops_internal.index_seen s ON s.index_relation = i.indexrelid
+		CROSS JOIN LATERAL (SELECT (e ->> 0)::timestamptz, (e ->> 1)::oid
+			FROM (SELECT (SELECT history -> 'seen' FROM kept) -> i.indexrelid::text) AS k (e))
+			AS s (seen_at, whole_table)
 		CROSS JOIN heard w
 		WHERE NOT c.relispartition AND i.indisvalid AND i.indisready AND i.indislive
 			AND NOT (i.indisunique OR i.indisexclusion OR i.indisreplident)
@@ -285,7 +168,4 @@ COMMENT ON COLUMN haops.unused_indexes.create_statement IS
 'statement that creates the index again; NULL: not to be dropped, or as in haops.redundant_indexes';
 COMMENT ON COLUMN haops.unused_indexes.index_relation IS 'OID of the index';
 
-GRANT SELECT ON haops_internal.index_usage_member, haops_internal.index_usage, haops_internal.index_seen,
-	haops_internal.index_usage_outdated, haops.unused_indexes
-	TO pg_monitor, haops_operator;
-GRANT EXECUTE ON FUNCTION haops_internal.index_usage_query() TO pg_monitor, haops_operator;
+GRANT SELECT ON haops.unused_indexes TO pg_monitor, haops_operator;

@@ -26,9 +26,11 @@ typedef struct Schedule
 	int interval_s[HA_DUTY_COUNT]; /* by which that was set; 0 = the duty does not apply */
 	uint32 failures[HA_DUTY_COUNT];
 	bool posted[HA_DUTY_COUNT];
+	HaDutyRun handed_over; /* the run whose sample is on its way to pg_haops.database; began = 0: none */
+	bool has_handed_over;
 } Schedule;
 
-static HaJobQueue queue = {.client = HA_JOB_DUTIES, .function = "ha_duty_job", .takes_outdated = true};
+static HaJobQueue queue = {.client = HA_JOB_DUTIES, .function = "ha_duty_job"};
 static HaDutyRuns runs; /* what is published */
 
 /* ---- What came of it ---- */
@@ -66,24 +68,6 @@ publish_runs(void)
 	ha_box_write(&ha_inspect_shmem->duties_box, ha_inspect_shmem->duties, &runs, sizeof(runs));
 }
 
-/* A database without the extension gets no job, and haops.monitor says why. */
-static void
-note_absent(void)
-{
-	const HaDatabaseList *list = ha_job_databases();
-
-	for (uint32 i = 0; i < list->count; i++)
-	{
-		for (HaDuty duty = 0; duty < HA_DUTY_COUNT; duty++)
-		{
-			if (list->database[i].state == HA_DATABASE_NO_EXTENSION && !ha_duty_is_recorded(duty) &&
-				ha_guc_duty_s[duty] > 0)
-				note(&(HaDutyRun){list->database[i].oid, duty, HA_DUTY_ABSENT, GetCurrentTimestamp()});
-		}
-	}
-	publish_runs();
-}
-
 static void
 record(Schedule *schedule, const HaDutyRun *run)
 {
@@ -114,10 +98,45 @@ is_free_of_charge(const HaJobTarget *target)
 	return strcmp(NameStr(target->database.name), ha_guc_database) == 0;
 }
 
+/* pg_haops.database, if it keeps the index usage of this database; otherwise NULL. */
+static const HaDatabase *
+home_of(const HaJobTarget *target)
+{
+	const HaDatabase *home = ha_job_database(ha_guc_database);
+
+	return home != NULL && home->oid != target->database.oid && home->state >= HA_DATABASE_VERSION_1_2 ? home : NULL;
+}
+
+/* The rest of the reply is the request for pg_haops.database. */
+static void
+hand_over(HaJobTarget *target, const HaDutyRun *run, StringInfo reply)
+{
+	StringInfoData request = {.data = reply->data + reply->cursor, .len = reply->len - reply->cursor};
+
+	((Schedule *) target->data)->handed_over = *run;
+	if (home_of(target) != NULL)
+		ha_job_queue_continue(&queue, target, home_of(target), "ha_index_usage_keep_job", &request);
+}
+
+static void
+read_home_reply(HaJobTarget *target, StringInfo reply, bool failed)
+{
+	Schedule *schedule = target->data;
+
+	if (failed)
+	{
+		schedule->handed_over.outcome = HA_DUTY_FAILED;
+		strlcpy(schedule->handed_over.text, reply->data, HA_DUTY_TEXT_SIZE);
+	}
+	schedule->has_handed_over |= !failed;
+	record(schedule, &schedule->handed_over);
+}
+
 static void
 read_reply(HaJobTarget *target, StringInfo reply, bool failed)
 {
 	Schedule *schedule = target->data;
+	HaDutyRun indexes = {0};
 
 	for (HaDuty duty = 0; duty < HA_DUTY_COUNT; duty++)
 	{
@@ -129,19 +148,24 @@ read_reply(HaJobTarget *target, StringInfo reply, bool failed)
 			strlcpy(run.text, reply->data, sizeof(run.text));
 		else
 			pq_copymsgbytes(reply, (char *) &run, sizeof(run));
-		record(schedule, &run);
+		if (duty == HA_DUTY_INDEXES && run.outcome == HA_DUTY_DONE)
+			indexes = run;
+		else
+			record(schedule, &run);
 	}
-	if (is_free_of_charge(target))
-		target->rested_us = 0;
-	publish_runs();
+	if (indexes.began != 0 && reply->cursor < reply->len)
+		hand_over(target, &indexes, reply);
+	else if (indexes.began != 0)
+		record(schedule, &indexes);
 }
 
 /* ---- What is due ---- */
 
-/* A new extension, or a shorter interval, makes a duty due at once. */
+/* A new extension here or in pg_haops.database, or a shorter interval, makes a duty due at once. */
 static void
-update_schedule(HaJobTarget *target)
+update_schedule(HaJobTarget *target, uint32 home_installs)
 {
+	uint32 installs = target->database.installs + home_installs;
 	Schedule *schedule;
 
 	if (target->data == NULL)
@@ -150,17 +174,17 @@ update_schedule(HaJobTarget *target)
 	target->due_us = HA_US_NEVER;
 	for (HaDuty duty = 0; duty < HA_DUTY_COUNT; duty++)
 	{
-		bool applies = !ha_duty_is_recorded(duty) || target->database.state == HA_DATABASE_OUTDATED;
+		bool applies = !ha_duty_is_recorded(duty) || target->database.state == HA_DATABASE_VERSION_1_0;
 		int interval_s = applies ? ha_guc_duty_s[duty] : 0;
 
-		if (interval_s > 0 &&
-			(schedule->installs != target->database.installs || schedule->interval_s[duty] > interval_s))
+		if (interval_s > 0 && (schedule->installs != installs || schedule->interval_s[duty] > interval_s))
 			schedule->due_us[duty] = target->rested_us = 0;
 		schedule->interval_s[duty] = interval_s;
 		if (interval_s > 0)
 			target->due_us = Min(target->due_us, schedule->due_us[duty]);
 	}
-	schedule->installs = target->database.installs;
+	schedule->has_handed_over &= schedule->installs == installs;
+	schedule->installs = installs;
 }
 
 static void
@@ -169,6 +193,9 @@ post(HaJobTarget *target)
 	Schedule *schedule = target->data;
 	StringInfo request = makeStringInfo();
 
+	schedule->handed_over.began = 0;
+	pq_sendbyte(request, home_of(target) != NULL);
+	pq_sendbyte(request, schedule->has_handed_over);
 	for (HaDuty duty = 0; duty < HA_DUTY_COUNT; duty++)
 	{
 		schedule->posted[duty] = schedule->interval_s[duty] > 0 && schedule->due_us[duty] <= ha_clock_boot_us();
@@ -181,21 +208,27 @@ post(HaJobTarget *target)
 bool
 ha_duties_poll(void)
 {
+	const HaDatabase *home;
 	StringInfoData reply;
 	HaJobTarget *target;
 	bool failed;
 
-	if (ha_job_queue_update(&queue) && queue.of_primary)
-		note_absent();
+	(void) ha_job_queue_update(&queue);
 	target = ha_job_queue_reply(&queue, &reply, &failed);
 	if (target != NULL)
-		read_reply(target, &reply, failed);
+	{
+		(((Schedule *) target->data)->handed_over.began != 0 ? read_home_reply : read_reply)(target, &reply, failed);
+		if (is_free_of_charge(target))
+			target->rested_us = 0;
+		publish_runs();
+	}
 	if (!queue.of_primary)
 		return false;
+	home = ha_job_database(ha_guc_database);
 	for (int i = 0; i < list_length(queue.targets); i++)
-		update_schedule(list_nth(queue.targets, i));
+		update_schedule(list_nth(queue.targets, i), home != NULL ? home->installs + home->state : 0);
 	target = ha_job_queue_next(&queue);
 	if (target != NULL)
 		post(target);
-	return target != NULL;
+	return queue.running != NULL;
 }

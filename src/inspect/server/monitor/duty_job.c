@@ -9,6 +9,7 @@
 #include "inspect/server/monitor/monitor.h"
 
 #include "common/clock.h"
+#include "inspect/server/indexes/usage.h"
 #include "inspect/server/monitor/monitor_collect.h"
 #include "libpq/pqformat.h"
 #include "runtime/server/monitor_query.h"
@@ -35,6 +36,13 @@ static const bool collects[HA_DUTY_COUNT] = {
 #undef COLLECTS
 };
 
+static struct
+{
+	bool home_keeps;
+	bool home_has_sample;
+	StringInfo sample;
+} order;
+
 /* Is our extension here, and does it have this function? */
 static bool
 is_here(const char *function)
@@ -52,13 +60,20 @@ static HaDutyOutcome
 carry_out(HaDuty duty)
 {
 	char *take = psprintf("%s_take", domain_of[duty]);
+	HaDatabaseState state = ha_jobs_shmem->job.state;
+	bool installed = state != HA_DATABASE_NO_EXTENSION && is_here(take);
+	bool hands_over = duty == HA_DUTY_INDEXES && order.home_keeps;
 
-	if (!is_here(take))
-		return HA_DUTY_ABSENT;
-	(void) ha_monitor_query(psprintf("SELECT haops_internal.%s()", take), 0, NULL, LIMIT_MS);
-	if (collects[duty])
-		ha_monitor_collect(domain_of[duty], MyDatabaseId, LIMIT_MS);
-	return HA_DUTY_DONE;
+	/* The views of an older extension read only their own tables, so these get a sample, too. */
+	if (installed && !(hands_over && state >= HA_DATABASE_VERSION_1_2))
+	{
+		(void) ha_monitor_query(psprintf("SELECT haops_internal.%s()", take), 0, NULL, LIMIT_MS);
+		if (collects[duty])
+			ha_monitor_collect(domain_of[duty], LIMIT_MS);
+	}
+	if (hands_over)
+		ha_index_usage_sample(order.sample, installed && !order.home_has_sample, LIMIT_MS);
+	return installed || hands_over ? HA_DUTY_DONE : HA_DUTY_ABSENT;
 }
 
 /* The duty's report, whatever became of it. */
@@ -85,16 +100,31 @@ run(HaDuty duty, HaDutyRun *report)
 	report->took_ms = (int32) Min((ha_clock_now().mono_us - began_us) / HA_US_PER_MS, PG_INT32_MAX);
 }
 
+/* The indexes come last, because the installed extension cannot be used after their sample. */
 void
 ha_duty_job(StringInfo request, StringInfo reply)
 {
-	ha_rights_begin(InvalidOid, NULL); /* no code but that of superusers, until the process ends */
-	while (request->cursor < request->len)
-	{
-		HaDutyRun report;
+	HaDutyRun report[HA_DUTY_COUNT];
+	bool due[HA_DUTY_COUNT] = {false};
 
+	order.home_keeps = pq_getmsgbyte(request);
+	order.home_has_sample = pq_getmsgbyte(request);
+	order.sample = makeStringInfo();
+	while (request->cursor < request->len)
+		due[pq_getmsgbyte(request)] = true;
+	ha_rights_begin(InvalidOid, NULL); /* no code but that of superusers, until the process ends */
+	for (HaDuty duty = 0; duty < HA_DUTY_COUNT; duty++)
+	{
 		CHECK_FOR_INTERRUPTS();
-		run((HaDuty) pq_getmsgbyte(request), &report);
-		appendBinaryStringInfo(reply, (const char *) &report, sizeof(report));
+		if (due[duty] && duty != HA_DUTY_INDEXES)
+			run(duty, &report[duty]);
 	}
+	if (due[HA_DUTY_INDEXES])
+		run(HA_DUTY_INDEXES, &report[HA_DUTY_INDEXES]);
+	for (HaDuty duty = 0; duty < HA_DUTY_COUNT; duty++)
+	{
+		if (due[duty])
+			appendBinaryStringInfo(reply, (const char *) &report[duty], sizeof(HaDutyRun));
+	}
+	appendBinaryStringInfo(reply, order.sample->data, order.sample->len);
 }

@@ -71,7 +71,11 @@ extern const char *const ha_duty_name[HA_DUTY_COUNT];
 /* Of the monitor, each turn: records the result of the last job, and posts the next. True while one is posted. */
 extern bool ha_duties_poll(void);
 
-/* The request has a byte for each due duty, and the reply an HaDutyRun. */
+/*
+ * The request says whether pg_haops.database keeps the index usage, and whether it has had a sample yet. Then it has a
+ * byte for each due duty. The reply has an HaDutyRun for each, and then the sample for pg_haops.database, if there is
+ * one.
+ */
 extern PGDLLEXPORT void ha_duty_job(StringInfo request, StringInfo reply);
 
 #endif

@@ -13,7 +13,7 @@ COMMENT ON VIEW haops.monitor IS 'last sample of each kind that the monitor took
 COMMENT ON COLUMN haops.monitor.database IS 'database of the sample';
 COMMENT ON COLUMN haops.monitor.sample IS 'health, statements, indexes or settings';
 COMMENT ON COLUMN haops.monitor.outcome IS
-'done; failed: see message; no extension: this version of pg_haops is not installed in the database';
+'done; failed: see message; no extension: this sample is taken only where the extension is installed';
 COMMENT ON COLUMN haops.monitor.started_at IS 'start time';
 COMMENT ON COLUMN haops.monitor.took IS 'duration';
 COMMENT ON COLUMN haops.monitor.message IS 'why the sample failed';
@@ -34,8 +34,8 @@ COMMENT ON VIEW haops.databases IS 'whether rules and metrics cover the tables o
 COMMENT ON COLUMN haops.databases.database IS 'name of the database';
 COMMENT ON COLUMN haops.databases.watched IS 'false: see state';
 COMMENT ON COLUMN haops.databases.state IS
-'watched; no extension: run pg_haops install-extension; outdated: the extension needs an update; no connections: the
-database allows none; not checked: the database is new, or the monitor is not running';
+'watched; unreachable: a worker could not log in, see haops.monitor; no connections: the database allows
+none; not checked: the database is new, or the monitor is not running';
 
 CREATE FUNCTION haops_internal.monitor_installed() RETURNS void
 LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE

@@ -11,6 +11,12 @@
  * they said by haops.<domain>_store(), or why they did not by haops.<domain>_missed(). Of the monitor's job, outside of
  * a transaction. Raises errors as queries do.
  */
-extern void ha_monitor_collect(const char *domain, Oid database, int32 limit_ms);
+extern void ha_monitor_collect(const char *domain, int32 limit_ms);
+
+/* Either the answer or the fault is NULL. */
+typedef void (*HaMemberAnswer)(void *arg, const char *member, const char *answer, const char *fault);
+
+/* Runs the query on each other data member, in this database. */
+extern void ha_monitor_ask_members(const char *query, HaMemberAnswer take, void *arg);
 
 #endif

@@ -69,7 +69,6 @@ put_recorded(FunctionCallInfo fcinfo, HaDuty duty)
 	for (uint32 i = 0; list->of_primary && ha_guc_duty_s[duty] > 0 && i < list->count; i++)
 	{
 		run.database = list->database[i].oid;
-		run.outcome = list->database[i].state == HA_DATABASE_NO_EXTENSION ? HA_DUTY_ABSENT : HA_DUTY_DONE;
 		if (list->database[i].state != HA_DATABASE_NOT_CHECKED)
 			put_run(fcinfo, &run);
 	}
@@ -105,7 +104,7 @@ ha_api_monitor_databases(PG_FUNCTION_ARGS)
 		HaRow row = {0};
 
 		ha_row_add(&row, ObjectIdGetDatum(list->database[i].oid));
-		ha_row_add_text(&row, ha_database_state_name[list->database[i].state]);
+		ha_row_add_text(&row, ha_database_state_name(&list->database[i]));
 		ha_row_put(fcinfo, &row);
 	}
 	return (Datum) 0;

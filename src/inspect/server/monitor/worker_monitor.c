@@ -17,20 +17,19 @@
 #include "settings/server/logins.h"
 #include "storage/ipc.h"
 #include "utils/guc.h"
-#include "web/server/web.h"
 
 #define TURN_MS 1000
 
-/* The name of one that is watched, our own if possible; or NULL. */
+/* The name of one whose extension knows the history, our own if possible; or NULL. */
 static const char *
-any_watched_database(void)
+database_with_history(void)
 {
 	const HaDatabaseList *list = ha_job_databases();
 	const char *name = NULL;
 
 	for (const HaDatabase *database = list->database; database < list->database + list->count; database++)
 	{
-		if (database->state == HA_DATABASE_WATCHED &&
+		if (database->state >= HA_DATABASE_VERSION_1_1 &&
 			(name == NULL || strcmp(NameStr(database->name), ha_guc_database) == 0))
 			name = NameStr(database->name);
 	}
@@ -65,11 +64,11 @@ ha_worker_monitor_main(Datum arg)
 		ha_logins_look();
 		ha_copy_watch();
 		ha_archive_look();
-		ha_recorder_maintain(any_watched_database());
+		ha_recorder_maintain(database_with_history());
 		if (ha_scheduler_may_run())
 		{
 			posted = ha_duties_poll();
-			pg_atomic_write_u32(&ha_cluster_shmem->outdated_databases, ha_scheduler_turn(ha_web_wants_samples()));
+			pg_atomic_write_u32(&ha_cluster_shmem->outdated_databases, ha_scheduler_turn());
 		}
 		else if (!ha_guc_monitor)
 		{
