@@ -5,18 +5,18 @@ use Getopt::Long;
 use HaBackup;
 use HaOps;
 use JSON::PP;
-use List::Util qw(max sum);
+use List::Util qw(sum);
 use POSIX qw(sysconf _SC_CLK_TCK);
 use Time::HiRes qw(time);
 
 my ($STATEMENTS, $SESSIONS) = (500, 100);
 my %option = (databases => '10,100', seconds => 600, pairs => 30);
-GetOptions(\%option, 'databases=s', 'seconds=i', 'pairs=i') or exit 2;
+GetOptions(\%option, 'databases=s', 'seconds=i', 'pairs=i', 'compare=s') or exit 2;
 my @counts = split /,/, $option{databases};
 # One pgbench runs the statements of a database, and takes at most 128 scripts.
 die "bench/history: each number of databases must divide $SESSIONS, and be at least 4\n"
   if grep { !/^[1-9]\d*$/ || $SESSIONS % $_ || $_ < 4 } @counts;
-my ($server, $dba, @connect);
+our ($server, $dba, @connect);    # of the server whose turn it is
 local $HaOps::DEADLINE = 600 + $option{seconds};
 
 sub rounded { my ($number) = @_; return 0 + sprintf '%.3f', $number }
@@ -134,46 +134,108 @@ sub generate_week
 	return rounded(($server->run_ok(qw(du -sk), $server->data('n1') . '/pg_haops_history') =~ /(\d+)/)[0] / 1024);
 }
 
-sub slowest_hour_ms
+sub hour_ms
 {
-	my ($function) = @_;
+	my ($function, $hours) = @_;
+	my $began = time;
 
-	return rounded(max map {
-		my $began = time;
+	die "bench/history: no rows $hours hours ago\n" if $STATEMENTS > $dba->do(
+		"SELECT count(h) FROM haops.$function(now() - interval '$hours h', now() - interval '$hours h -60 min') h");
+	return (time - $began) * 1000;
+}
 
-		die "bench/history: no rows $_ hours ago\n" if $STATEMENTS >
-		  $dba->do("SELECT count(h) FROM haops.$function(now() - interval '$_ h', now() - interval '$_ h -60 min') h");
-		(time - $began) * 1000;
-	} 1 .. 167);
+# Runs the code for each server in turn, with that server's result as its argument.
+sub each_of
+{
+	my ($sides, $code) = @_;
+
+	for my $side (@$sides)
+	{
+		local ($server, $dba, @connect) = (@$side{qw(server dba)}, @{ $side->{connect} });
+		$code->($side->{result}, $side);
+	}
+	return;
+}
+
+sub set_up
+{
+	my ($databases, $bin) = @_;
+	local $ENV{PATH} = join ':', $bin // (), $ENV{PATH};
+	local $server = HaOps->plain(options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\nfsync = off\n"
+		  . "max_connections = 150\nshared_buffers = 256MB\nautovacuum = off\n"
+		  . "pg_haops.web_address = '127.0.0.1:@{[ HaOps::free_port() ]}'");
+	local @connect = ('-h', $server->dir, '-p', $server->node('n1')->{port});
+
+	# Release 1.1 watches only databases that have the extension.
+	$server->run_ok(qw(psql -X -c), 'CREATE EXTENSION pg_haops', @connect, $_) for 'postgres', $bin ? 'template1' : ();
+	local $dba = $server->session('n1');
+	$dba->do($_) for 'CREATE EXTENSION pg_stat_statements',
+	  map { "CREATE DATABASE db$_ STRATEGY file_copy" } 1 .. $databases;
+	$server->run_ok(qw(pgbench -i -s 2), @connect, 'postgres');
+	return { server => $server, dba => $dba, connect => [@connect], clients => [ start_sessions($databases) ],
+		result => { databases => 0 + $databases, version => $dba->do(
+			"SELECT extversion FROM pg_extension WHERE extname = 'pg_haops'") } };
+}
+
+sub measure_cpu
+{
+	my ($sides) = @_;
+
+	$sides->[0]{server}->pass_time(150);    # the first look at each database
+	each_of($sides, sub { @{ $_[1] }{qw(cpu began)} = (cpu_seconds(), time) });
+	$sides->[0]{server}->pass_time($option{seconds});
+	each_of($sides, sub {
+		my ($result, $side) = @_;
+		my ($later, $seconds) = (cpu_seconds(), time - $side->{began});
+
+		$result->{cpu_percent_of_core}{$_} = rounded(100 * ($later->{$_} - $side->{cpu}{$_}) / $seconds)
+		  for keys %{ $side->{cpu} };
+		@$result{qw(sessions statements)} = map { 0 + $_ } split /\|/, $dba->do("SELECT sum(load),
+			count(DISTINCT queryid) FROM haops.session_history(now() - interval '$option{seconds} s', now())");
+	});
+	return;
+}
+
+sub measure_hours
+{
+	my ($sides, $function) = @_;
+	my %times;
+
+	for my $hours (1 .. 167)
+	{
+		each_of($sides, sub { push @{ $times{ $_[1] } }, hour_ms($function, $hours) });
+	}
+	each_of($sides, sub {
+		$_[0]{slowest_hour_ms}{$function} = quantile(1, @{ $times{ $_[1] } });
+		$_[0]{median_hour_ms}{$function} = quantile(0.5, @{ $times{ $_[1] } });
+	});
+	return;
+}
+
+sub add_ratios
+{
+	my ($ours, $theirs) = @_;
+
+	$ours->{cpu_ratio} = rounded(sum(values %{ $ours->{cpu_percent_of_core} })
+		  / sum(values %{ $theirs->{cpu_percent_of_core} }));
+	$ours->{hour_ratio}{$_} = rounded($ours->{median_hour_ms}{$_} / $theirs->{median_hour_ms}{$_})
+	  for keys %{ $ours->{median_hour_ms} };
+	return;
 }
 
 for my $databases (@counts)
 {
-	my %result = (databases => 0 + $databases);
+	my @sides = (set_up($databases), $option{compare} ? set_up($databases, $ENV{COMPARED_BIN}) : ());
 
-	$server = HaOps->plain(options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\nfsync = off\n"
-		  . "max_connections = 150\nshared_buffers = 256MB\nautovacuum = off\n"
-		  . "pg_haops.web_address = '127.0.0.1:@{[ HaOps::free_port() ]}'");
-	@connect = ('-h', $server->dir, '-p', $server->node('n1')->{port});
-	$server->run_ok(qw(psql -X -c), 'CREATE EXTENSION pg_haops', @connect, $_) for qw(postgres template1);
-	$dba = $server->session('n1');
-	$dba->do($_) for 'CREATE EXTENSION pg_stat_statements',
-	  map { "CREATE DATABASE db$_ STRATEGY file_copy" } 1 .. $databases;
-	$server->run_ok(qw(pgbench -i -s 2), @connect, 'postgres');
-	my @clients = start_sessions($databases);
-
-	$server->pass_time(150);    # the first look at each database
-	my ($cpu, $began) = (cpu_seconds(), time);
-	$server->pass_time($option{seconds});
-	my $later = cpu_seconds();
-	$result{cpu_percent_of_core}{$_} = rounded(100 * ($later->{$_} - $cpu->{$_}) / (time - $began)) for keys %$cpu;
-	@result{qw(sessions statements)} = map { 0 + $_ } split /\|/, $dba->do("SELECT sum(load), count(DISTINCT queryid)
-		FROM haops.session_history(now() - interval '$option{seconds} s', now())");
-	$result{throughput_ratio_quartiles} = throughput_ratios();
-	end_clients('sessions', @clients);
-	$result{week_mb} = generate_week($databases);
-	$result{slowest_hour_ms}{$_} = slowest_hour_ms($_) for qw(session_history statement_activity statement_changes);
-	print JSON::PP->new->canonical->encode(\%result), "\n";
-	$dba->close;
-	$server->end;
+	measure_cpu(\@sides);
+	each_of(\@sides, sub { $_[0]{throughput_ratio_quartiles} = throughput_ratios() });
+	each_of(\@sides, sub { end_clients('sessions', @{ $_[1]{clients} }) });
+	each_of(\@sides, sub { $_[0]{week_mb} = generate_week($databases) });
+	measure_hours(\@sides, $_) for qw(session_history statement_activity statement_changes);
+	add_ratios(map { $_->{result} } @sides) if $option{compare};
+	each_of(\@sides, sub {
+		print JSON::PP->new->canonical->encode($_[0]), "\n";
+		$dba->close;
+		$server->end;
+	});
 }

@@ -20,6 +20,7 @@
 #include "common/private.h"
 #include "common/process.h"
 #include "backup/pure/windows.h"
+#include "common/pure/text.h"
 
 #define RESERVE_MAX (UINT64_C(2) << 30)
 #define LOCK_AGAIN_US (50 * HA_US_PER_MS)
@@ -266,7 +267,7 @@ ha_json_set_text(json_t *note, const char *name, const char *text)
 	char clean[1024];
 
 	snprintf(clean, sizeof(clean), "%s", text);
-	ha_fault_clean(clean);
+	ha_text_clean(clean);
 	json_object_set_new(note, name, clean[0] != '\0' ? json_string(clean) : json_null());
 }
 

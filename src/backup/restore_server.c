@@ -297,8 +297,9 @@ ha_restore_client(HaRestore *restore, const HaQuestion *question, int output, Ha
 	HaPath options = ha_path("PGOPTIONS=%s%s%s", question->users_path ? "" : "-csearch_path=pg_catalog,pg_temp",
 							 question->users_formats ? "" : " -cDateStyle=ISO,MDY -cIntervalStyle=postgres",
 							 question->read_only ? " -cdefault_transaction_read_only=on" : "");
-	const char *const environment[] =
-		{"PGHOST=/proc/self/cwd", name.text, "PGCLIENTENCODING=UTF8", user.text, options.text, NULL};
+	/* A database in SQL_ASCII may have names that are no UTF-8, and pg_amcheck must get them as they are. */
+	const char *encoding = question->argv != NULL ? "PGCLIENTENCODING=SQL_ASCII" : "PGCLIENTENCODING=UTF8";
+	const char *const environment[] = {"PGHOST=/proc/self/cwd", name.text, encoding, user.text, options.text, NULL};
 	const char *const psql[] = {"psql",
 								"-XAtq",
 								"-v",

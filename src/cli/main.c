@@ -8,6 +8,7 @@
 #include "cli/command.h"
 #include "cli/commands.h"
 #include "peer/pure/status.h"
+#include "common/pure/text.h"
 
 static const struct
 {
@@ -147,7 +148,7 @@ run(int argc, char **argv)
 	}
 	meant = suggest(argv[0], argv[1]);
 	snprintf(word, sizeof(word), "%s", argv[0]);
-	ha_fault_clean(word);
+	ha_text_clean(word);
 	fprintf(stderr, "pg_haops: error: there is no command \"%s\"\n", word);
 	if (meant != NULL)
 		fprintf(stderr, "pg_haops: hint: did you mean pg_haops %s?\n", meant);

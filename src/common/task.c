@@ -11,6 +11,7 @@
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/task.h"
+#include "common/pure/text.h"
 
 #define ARGUMENTS_MAX 1024
 #define TURN_MS 10
@@ -63,7 +64,7 @@ ha_task_listen(HaTask *task)
 			snprintf(tail + used, sizeof(task->end.tail) - used, "%s%s", used > 0 ? "; " : "",
 					 line + strspn(line, " \t"));
 	}
-	ha_fault_clean(tail);
+	ha_text_clean(tail);
 	return size > 0 ? (uint64_t) size : 0;
 }
 

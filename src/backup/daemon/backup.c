@@ -144,6 +144,16 @@ identify(HaBackupServer *server, HaBackupMember join, HaFault *fault)
 		ha_fault(fault, NULL, "the server's answer is not understood");
 }
 
+/* Release 1.1, and a database in another encoding, have question marks for what is not ASCII. */
+static bool
+is_same_repository(const char *reported, const char *own)
+{
+	HaPath plain = ha_path("%s", own);
+
+	ha_fault_clean(plain.text);
+	return strcmp(reported, own) == 0 || strcmp(reported, plain.text) == 0;
+}
+
 /* They would take the slot from each other. A cluster that can't be asked now is no reason not to begin. */
 static bool
 is_the_only_one(const HaBackupServer *server, HaFault *fault)
@@ -161,9 +171,8 @@ is_the_only_one(const HaBackupServer *server, HaFault *fault)
 						  " AND (pg_is_in_recovery() OR NOT EXISTS (SELECT FROM pg_replication_slots"
 						  " WHERE slot_name = '" HA_LOGIN_BACKUP "' AND NOT active))");
 
-		ha_fault_clean(own.text);
 		if (other != NULL)
-			return other[0] == '\0' || strcmp(other, own.text) == 0 ||
+			return other[0] == '\0' || is_same_repository(other, own.text) ||
 				ha_fault(fault, "a cluster has only one backup server: stop the other one, and wait for a minute",
 						 "the backup server in %.300s serves this cluster", other);
 	}
@@ -185,8 +194,7 @@ is_not_lost(const HaBackupServer *server, HaBackupMember join, HaFault *fault)
 
 	gethostname(host, sizeof(host) - 1);
 	own = ha_path("%s:%s", host, server->repository.directory);
-	ha_fault_clean(own.text);
-	return known == NULL || strcmp(known, own.text) != 0 ||
+	return known == NULL || !is_same_repository(known, own.text) ||
 		ha_fault(fault, "is its disk mounted? If they are gone for good, run SELECT haops.forget_backup_server()",
 				 "\"%s\" is empty, and the cluster knows of backups in it", server->repository.directory);
 }

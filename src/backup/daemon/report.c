@@ -120,7 +120,7 @@ send_report(const HaBackupServer *server, const char *text, HaFault *fault)
 	if (!ha_pgconn_ask_with(ha_backup_conninfo(server, server->board->leader, NULL).text,
 							"SELECT (extract(epoch FROM last_seen) * 1e6)::bigint, pg_current_wal_insert_lsn(),"
 							" array_to_string(requests, ', ', '') || ','"
-							" FROM haops_internal.backup_report($1::json)",
+							" FROM haops_internal.backup_report(haops_internal.from_utf8($1)::json)",
 							&parameters, answer, sizeof(answer), HA_BACKUP_ASK_US, fault))
 		return false;
 	canary_us = strtoll(ha_backup_next(&rest), NULL, 10);

@@ -18,6 +18,7 @@
 #include "pgtools/systemd_unit.h"
 #include "pgtools/login.h"
 #include "pgtools/pure/conf.h"
+#include "common/pure/text.h"
 
 #define SPACE_WARN_BYTES ((uint64_t) 4 * 1024 * 1024 * 1024)
 
@@ -33,7 +34,7 @@ read_line(const HaReach *reach, const char *name)
 	if (text == NULL)
 		return NULL;
 	text[strcspn(text, "\n")] = '\0';
-	ha_fault_clean(text);
+	ha_text_clean(text);
 	return text;
 }
 

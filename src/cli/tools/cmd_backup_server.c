@@ -18,6 +18,7 @@
 #include "common/moment.h"
 #include "common/process.h"
 #include "cli/tools/stanza_options.h"
+#include "common/pure/text.h"
 
 #define POSTGRES_PORT 5432
 #define LENGTH_MIN_US (100 * HA_US_PER_MS)
@@ -75,7 +76,7 @@ log_line(void *self, const char *text)
 	(void) self;
 	ha_command_stamp(stamp);
 	snprintf(clean, sizeof(clean), "%s", text);
-	ha_fault_clean(clean);
+	ha_text_clean(clean);
 	fprintf(stderr, "%s %s\n", stamp, clean);
 }
 

@@ -131,6 +131,19 @@ ha_text_add_foreign(HaText *text, const char *bytes, size_t count)
 	}
 }
 
+void
+ha_text_clean(char *text)
+{
+	for (size_t left = strlen(text), length; left > 0; text += length, left -= length)
+	{
+		length = ha_text_char_bytes(text, left);
+		if (length > 0 && (unsigned char) *text >= ' ' && *text != 0x7F && !treacherous(text, length))
+			continue;
+		length = length > 0 ? length : 1;
+		memset(text, '?', length);
+	}
+}
+
 /* The full-width form of an ASCII character, which stands at U+FF00 plus its distance from the space. */
 static void
 add_full_width(HaText *text, char c)

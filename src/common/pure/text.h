@@ -45,6 +45,9 @@ extern void ha_text_format(HaText *text, const char *format, ...)
  */
 extern void ha_text_add_foreign(HaText *text, const char *bytes, size_t count);
 
+/* Replaces by '?', in place, the bytes that ha_text_add_foreign() would escape. For a terminal or a log. */
+extern void ha_text_clean(char *text);
+
 /*
  * Adds valid UTF-8 of which no client of a chat may make more than text: what begins a mention, a tag, a link or a
  * format is replaced by its full-width look-alike. `markdown`: the receiver reads markdown, too.

@@ -257,7 +257,9 @@ format_message(Datum message, bool chinese)
 Datum
 ha_api_format_message(PG_FUNCTION_ARGS)
 {
-	bool chinese = PG_GETARG_BOOL(1) && (GetDatabaseEncoding() == PG_UTF8 || GetDatabaseEncoding() == PG_SQL_ASCII);
+	bool chinese = PG_GETARG_BOOL(1) &&
+		(GetDatabaseEncoding() == PG_UTF8 || GetDatabaseEncoding() == PG_SQL_ASCII ||
+		 (GetDatabaseEncoding() == PG_EUC_CN && ha_catalog_is_embedded));
 
 	return CStringGetTextDatum(format_message(PG_GETARG_DATUM(0), chinese));
 }

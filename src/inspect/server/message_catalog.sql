@@ -415,6 +415,8 @@ AS $catalog$ SELECT jsonb_object_agg(code, jsonb_build_object('en', en, 'zh', zh
 	'%s：其中的表、索引和序列；不带 --database 的 pg_haops report 会检查它们'),
 ('report.not_watched', 'not checked: run CREATE EXTENSION pg_haops in the database that pg_haops.database names',
 	'未检查：请在 pg_haops.database 指定的数据库中执行 CREATE EXTENSION pg_haops'),
+('report.view_missing', 'that view needs CREATE EXTENSION pg_haops in this database',
+	'使用该视图需要先在此数据库中执行 CREATE EXTENSION pg_haops'),
 ('report.outdated', 'the extension is outdated: run pg_haops upgrade',
 	'扩展版本过旧：请运行 pg_haops upgrade'),
 ('report.no_connect', 'permission denied: grant CONNECT on the database to pg_monitor',

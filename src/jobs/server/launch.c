@@ -19,6 +19,7 @@
 
 #define LIMIT_US (120000 * HA_US_PER_MS) /* all duties, and all members asked in vain */
 #define EXIT_US (10000 * HA_US_PER_MS)
+#define PLACE_US (1000 * HA_US_PER_MS)
 #define POLL_MS 200
 
 /* A job in a function that ignores signals must not stop all others. It keeps a worker slot, so there is only one. */
@@ -75,6 +76,28 @@ is_running(BackgroundWorkerHandle **handle)
 	return *handle != NULL;
 }
 
+static void
+pause_briefly(void)
+{
+	ha_lagring_take();
+	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, POLL_MS, PG_WAIT_EXTENSION);
+	ResetLatch(MyLatch);
+	CHECK_FOR_INTERRUPTS();
+}
+
+/* A worker that has just done its work may still hold the place. */
+static BackgroundWorkerHandle *
+start_job(void)
+{
+	HaUs until_us = ha_clock_boot_us() + PLACE_US;
+	Datum number = UInt32GetDatum(pg_atomic_read_u32(&ha_jobs_shmem->job_number));
+	BackgroundWorkerHandle *handle;
+
+	while ((handle = ha_workers_start(HA_WORKER_JOB, number)) == NULL && ha_clock_boot_us() < until_us)
+		pause_briefly();
+	return handle;
+}
+
 const char *
 ha_job_launch(HaJob *job)
 {
@@ -86,7 +109,7 @@ ha_job_launch(HaJob *job)
 		return "an earlier job in this database cannot be ended";
 	if (!is_available(job->database))
 		return NULL;
-	handle = ha_workers_start(HA_WORKER_JOB, UInt32GetDatum(pg_atomic_read_u32(&ha_jobs_shmem->job_number)));
+	handle = start_job();
 	if (handle == NULL)
 		return "there is no free background worker; raise max_worker_processes";
 	while (is_running(&handle))
@@ -100,10 +123,7 @@ ha_job_launch(HaJob *job)
 			abandoned_database = job->database;
 			break;
 		}
-		ha_lagring_take();
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, POLL_MS, PG_WAIT_EXTENSION);
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		pause_briefly();
 	}
 	if (ha_clock_boot_us() > limit_us)
 	{

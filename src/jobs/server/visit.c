@@ -12,10 +12,12 @@
 #include "commands/dbcommands.h"
 #include "common/clock.h"
 #include "jobs/server/launch.h"
+#include "libpq/libpq.h"
 #include "libpq/pqformat.h"
 #include "runtime/server/workers.h"
 #include "storage/dsm.h"
 #include "storage/ipc.h"
+#include "storage/lock.h"
 #include "storage/shm_mq.h"
 #include "tcop/tcopprot.h"
 #include "utils/builtins.h"
@@ -24,6 +26,7 @@
 
 #define QUEUE_BYTES 65536
 #define POLL_MS 200
+#define LOCK_SPACE 3 /* users' advisory locks have 1 and 2 */
 #define WORKER_WAIT_US (10000 * HA_US_PER_MS)
 
 /* It follows the queue. */
@@ -93,12 +96,37 @@ ha_worker_visit_main(Datum arg)
 
 /* ---- The caller ---- */
 
+/* A client that was interrupted may have left without a cancel. */
 static void
 pause_briefly(void)
 {
 	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, POLL_MS, PG_WAIT_EXTENSION);
 	ResetLatch(MyLatch);
+	if (MyProcPort != NULL && !pq_check_connection())
+		ClientConnectionLost = InterruptPending = true;
 	CHECK_FOR_INTERRUPTS();
+}
+
+/* The places of workers are meant for rules and samples, so visits take turns. An error releases the lock, too. */
+static LOCKTAG
+await_turn(int32 limit_ms)
+{
+	HaUs until_us = ha_clock_boot_us() + limit_ms * HA_US_PER_MS;
+	uint32 turns = max_worker_processes > ha_workers_reserved(ha_preflight_member) + 2 ? 2 : 1;
+
+	for (; ha_clock_boot_us() < until_us; pause_briefly())
+	{
+		for (uint32 turn = 0; turn < turns; turn++)
+		{
+			LOCKTAG tag;
+
+			SET_LOCKTAG_ADVISORY(tag, InvalidOid, 0, turn, LOCK_SPACE);
+			if (LockAcquire(&tag, ExclusiveLock, false, true) != LOCKACQUIRE_NOT_AVAIL)
+				return tag;
+		}
+	}
+	ereport(ERROR, errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+			errmsg("other sessions are running reports, and did not finish within %d s", limit_ms / 1000));
 }
 
 /* Parallel queries and jobs hold their places only for a moment. */
@@ -156,6 +184,7 @@ receive(shm_mq_handle *queue, Oid database, int32 limit_ms)
 StringInfo
 ha_visit(Oid database, const char *function, StringInfo request, int32 limit_ms)
 {
+	LOCKTAG turn = await_turn(limit_ms);
 	dsm_segment *segment = dsm_create(QUEUE_BYTES + offsetof(Order, request) + request->len, 0);
 	shm_mq *queue = shm_mq_create(dsm_segment_address(segment), QUEUE_BYTES);
 	Order *order = order_in(segment);
@@ -174,6 +203,7 @@ ha_visit(Oid database, const char *function, StringInfo request, int32 limit_ms)
 	cancel_on_dsm_detach(segment, end_worker, PointerGetDatum(handle));
 	dsm_detach(segment);
 	pfree(handle);
+	(void) LockRelease(&turn, ExclusiveLock, false);
 	code = (int) pq_getmsgint(message, sizeof(int32));
 	if (code != ERRCODE_SUCCESSFUL_COMPLETION)
 		ereport(ERROR, errcode(code), errmsg("%s", ha_job_get_text(message)));

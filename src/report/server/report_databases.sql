@@ -64,7 +64,7 @@ AS $$
 			string_agg(name, ', ' ORDER BY n)
 		FROM other WHERE code IS NOT NULL GROUP BY code),
 	-- Where a table is cut, each database keeps its first rows.
-	section_row AS (
+	given_row AS (
 		SELECT s.number, s.title, s.title_zh, n, m, row_number() OVER (PARTITION BY s.number ORDER BY m, n) AS place,
 			CASE WHEN s.number = ANY (haops_internal.report_object_sections())
 				THEN ('{"database":' || to_json(name) || ',' || substr(line::text, 2))::json ELSE line END AS line
@@ -72,6 +72,18 @@ AS $$
 			AS s (number integer, title text, title_zh text, rows json)
 		LEFT JOIN json_array_elements(s.rows) WITH ORDINALITY AS e (line, m)
 			ON wanted OR s.number <> ALL (haops_internal.report_object_sections())),
+	-- The largest tables of all databases make one ranking, with shares of one total.
+	sized AS (
+		SELECT *, pg_size_bytes(line ->> 'size') AS bytes,
+			pg_size_bytes(line ->> 'size') / nullif((line ->> 'share')::numeric, 0) AS of_database
+		FROM given_row WHERE number = 120),
+	section_row AS (
+		SELECT * FROM given_row WHERE number <> 120
+		UNION ALL
+		SELECT number, title, title_zh, 0, rank, rank, (SELECT json_object_agg(key, CASE key WHEN 'share' THEN to_json(
+				bytes / (SELECT sum(of_database) FROM sized WHERE m = 1)) ELSE value END) FROM json_each(line))
+		FROM (SELECT *, row_number() OVER (ORDER BY bytes DESC NULLS LAST, n, m) AS rank FROM sized) AS s
+		WHERE rank <= 200),
 	replaced (key, value) AS (
 		SELECT 'databases', json_agg(name ORDER BY n) FROM covered WHERE wanted
 		UNION ALL

@@ -403,17 +403,20 @@ AS $$
 		'leads', NOT pg_is_in_recovery(), 'sections', r.sections,
 		'free', (SELECT json_object_agg(d.path, d.free_bytes) FROM haops.disk_space d),
 		'findings', (SELECT haops_internal.readable(coalesce(json_agg(i), '[]')::text)::json FROM (
-			SELECT "check", severity, object, concat_ws('; ', finding, haops_internal.format_message(hint)) AS finding,
+			SELECT "check", severity, object, concat_ws('; ', finding, haops_internal.format_message(hints)) AS finding,
 				why, CASE WHEN whole THEN haops_internal.with_extension(fix) END AS fix,
 				undo, messages ->> 'about' AS about,
 				CASE WHEN object IS NULL THEN findings END AS more,
 				CASE WHEN octet_length((messages - '{fix,undo}'::text[])::text) < 8000 -- only the English text is cut
 				THEN haops_internal.report_format(json_build_array(json_build_object('object', messages -> 'object',
-					'finding', haops_internal.msg_join('; ', messages -> 'finding', hint),
+					'finding', haops_internal.msg_join('; ', messages -> 'finding', hints),
 					'why', haops_internal.msg('why.' || "check"))), true) -> 0 END AS chinese
 			FROM haops_internal.inspect_findings('20 s', '3 min', 20, ARRAY(
 					SELECT "check" FROM haops_internal.report_object_checks()
 					WHERE previous #>> '{request,scope}' = 'objects')),
+				haops_internal.msg_join('; ', hint, CASE WHEN finding ~ '(?<!pg_)haops(_brief)?[.][a-z]'
+					AND NOT EXISTS (SELECT FROM pg_extension WHERE extname = 'pg_haops')
+					THEN haops_internal.msg('report.view_missing') END) AS hints,
 				LATERAL (SELECT concat(fix, undo)) AS b (statements),
 				LATERAL (SELECT haops_internal.from_utf8(convert_to(haops_internal.readable(statements),
 					CASE getdatabaseencoding() WHEN 'SQL_ASCII' THEN 'SQL_ASCII' ELSE 'UTF8' END)) = statements)

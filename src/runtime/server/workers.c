@@ -115,9 +115,33 @@ ha_workers_connect(const char *database)
 	BackgroundWorkerInitializeConnection(database, NULL, 0);
 }
 
+/* An owner sets these for his application. They can make our queries on the catalogs a hundred times slower. */
+static const char *const planner_setting[] = {
+	"enable_bitmapscan",   "enable_hashagg",	   "enable_hashjoin",	"enable_indexonlyscan",
+	"enable_indexscan",	   "enable_material",	   "enable_memoize",	"enable_mergejoin",
+	"enable_nestloop",	   "enable_seqscan",	   "enable_sort",		"work_mem",
+	"hash_mem_multiplier", "effective_cache_size", "seq_page_cost",		"random_page_cost",
+	"cpu_tuple_cost",	   "cpu_index_tuple_cost", "cpu_operator_cost", "from_collapse_limit",
+	"join_collapse_limit", "geqo_threshold",	   "plan_cache_mode",	"recursive_worktable_factor",
+};
+
+static bool visits;
+
+void
+ha_workers_use_owners_planner(void)
+{
+	for (size_t i = 0; visits && i < lengthof(planner_setting); i++)
+		(void) set_config_option(planner_setting[i], NULL, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+}
+
+/* A value of the session outranks that of the database, which still becomes the value for RESET. */
 void
 ha_workers_visit(Oid database, const char *lock_timeout, uint32 flags)
 {
+	visits = true;
+	for (size_t i = 0; i < lengthof(planner_setting); i++)
+		SetConfigOption(planner_setting[i], pstrdup(GetConfigOption(planner_setting[i], false, false)), PGC_USERSET,
+						PGC_S_SESSION);
 	ha_workers_callbacks.connecting();
 	ha_workers_keep_encoding();
 	SetConfigOption("lock_timeout", lock_timeout, PGC_SUSET, PGC_S_SESSION);

@@ -57,6 +57,12 @@ extern void ha_workers_connect(const char *database);
  */
 extern void ha_workers_visit(Oid database, const char *lock_timeout, uint32 flags);
 
+/*
+ * Such a worker plans with the server's settings. This gives it those of the database, for a statement of an
+ * application, until the current GUC nest level ends. In other processes it does nothing.
+ */
+extern void ha_workers_use_owners_planner(void);
+
 /* Before a worker, or a member, connects to a database: its owner may have set an encoding that ends each session. */
 extern void ha_workers_keep_encoding(void);
 

@@ -8,17 +8,32 @@
 #include "access/xact.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_type_d.h"
+#include "commands/dbcommands.h"
 #include "commands/extension.h"
+#include "common/string.h"
+#include "mb/pg_wchar.h"
 #include "pgtools/schema.h"
+#include "runtime/server/encoding.h"
 #include "runtime/server/monitor_query.h"
+#include "utils/lsyscache.h" /* get_database_name(), since 19 */
 #include "utils/snapmgr.h"
 #include "utils/timeout.h"
 
 #define LIMIT_MS 30000 /* of a query */
 #define ROWS_MAX 10000
 
+/* The name of a database has the encoding of whoever created it, and all other names have that of their database. */
+static const char *
+to_utf8(const char *cell)
+{
+	if (cell == NULL || pg_is_ascii(cell) || GetDatabaseEncoding() == PG_UTF8 || GetDatabaseEncoding() == PG_SQL_ASCII)
+		return cell;
+	return strcmp(cell, get_database_name(MyDatabaseId)) == 0 ? ha_encoding_name_to_utf8(cell, MyDatabaseId) :
+																ha_encoding_to_utf8(cell, MyDatabaseId);
+}
+
 static void
-read_rows(const char *query, int top, SPIPlanPtr *kept, HaSheet *sheet)
+read_rows(const char *query, bool names_objects, int top, SPIPlanPtr *kept, HaSheet *sheet)
 {
 	Oid type = INT4OID;
 	Datum value = Int32GetDatum(top);
@@ -40,6 +55,8 @@ read_rows(const char *query, int top, SPIPlanPtr *kept, HaSheet *sheet)
 
 		for (uint32 i = 0; i < sheet->columns; i++)
 			cell[i] = SPI_getvalue(SPI_tuptable->vals[row], SPI_tuptable->tupdesc, (int) i + 1);
+		for (uint32 i = 0; names_objects && i < sheet->columns; i++)
+			cell[i] = to_utf8(cell[i]);
 		ha_sheet_add(sheet, cell);
 	}
 	SPI_finish();
@@ -64,7 +81,7 @@ ha_sheet_query(HaSampleId id, int top, SPIPlanPtr *plan, HaSheet *sheet)
 			ha_monitor_enter_schema();
 		else
 			SetUserIdAndSecContext(ROLE_PG_MONITOR, SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
-		read_rows(query.bytes, top, plan, sheet);
+		read_rows(query.bytes, id >= HA_SAMPLE_FIRST_PER_DATABASE, top, plan, sheet);
 		SetUserIdAndSecContext(GetOuterUserId(), 0);
 	}
 	PopActiveSnapshot();

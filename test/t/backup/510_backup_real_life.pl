@@ -51,6 +51,7 @@ in('shop', q{CREATE FOREIGN DATA WRAPPER nothing; CREATE SERVER far FOREIGN DATA
 in('latin', 'DROP EXTENSION plpgsql');
 in('latin', qq{CREATE DATABASE "caf\xe9"});
 $backup->sql("CREATE DATABASE $_") for 'U&"a\000a"', 'a_';
+in('old', qq{CREATE TABLE "\xb6\xa9\xb5\xa5" (id int PRIMARY KEY)});
 in('old', "CREATE TABLE bytes AS SELECT E'\\xfc'::text");
 in('old', q{CREATE FUNCTION inner_one(int) RETURNS int IMMUTABLE RETURN $1; CREATE TABLE e AS SELECT 1 AS i;
 	CREATE FUNCTION outer_one(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN inner_one($1); END'});

@@ -4,11 +4,12 @@ use strict;
 use warnings;
 use Digest::MD5;
 use JSON::PP;
+use List::Util;
 use Test::More;
-use HaOps;
+use HaWeb;
 
 HaOps::shorten(HISTORY_FLUSH => 1000);
-my $server = HaOps->plain(options => <<'CONF');
+my $server = HaWeb->plain(options => <<'CONF');
 shared_preload_libraries = 'pg_stat_statements, pg_haops'
 wal_level = logical
 autovacuum = off
@@ -18,6 +19,7 @@ pg_haops.unused_index_after = 1s
 pg_haops.min_index_size = 100kB
 pg_haops.min_bloat_size = 1MB
 CONF
+$server->set('n1', "pg_haops.web_address = '" . $server->web('n1') . "'");
 my @to = ('-h', $server->dir, '-p', $server->node('n1')->{port});
 my %is_of_objects = map { $_ => 1 } 95, 100, 120, 130, 140, 150;
 
@@ -89,7 +91,9 @@ CREATE VIEW haops_internal.sequences AS SELECT 1 / 0 AS percent;
 SQL
 $server->run(qw(psql -Xq), @to, qw(-d shop -c), 'CREATE UNIQUE INDEX CONCURRENTLY broken ON purchase (customer)');
 sql('shop', 'VACUUM ANALYZE', 'CREATE PUBLICATION everything FOR ALL TABLES');
-sql('legacy', 'SET client_encoding = UTF8', q{CREATE SEQUENCE "订单" AS int; SELECT setval('"订单"', 2100000000)});
+sql('legacy', 'SET client_encoding = UTF8', q{CREATE SEQUENCE "订单" AS int; SELECT setval('"订单"', 2100000000)},
+	'CREATE TABLE "客户" AS SELECT 1 AS id', 'TABLE "客户"');
+sql('postgres', map { "ALTER DATABASE shop SET $_" } 'enable_nestloop = off', 'enable_seqscan = off');
 my $before = dump_of('shop');
 my $catalog_rows = 'SELECT (SELECT count(*) FROM pg_class), (SELECT count(*) FROM pg_proc), count(*) FROM pg_depend';
 my $rows_before = sql('shop', $catalog_rows);
@@ -107,6 +111,9 @@ subtest 'rules' => sub {
 		'SELECT "table", rows_estimated AS value FROM haops.table_stats WHERE "table" = \'customer\'' => 'NULL',
 		'SELECT haops_internal.size_floor(\'bloat\')' => 'NULL',
 		'SELECT "sequence" FROM (TABLE haops_brief.sequences) s -- a comment' => 'NULL',
+		'SELECT 1 / current_setting(\'enable_nestloop\')::boolean::int AS value' => 'NULL',
+		'SELECT database FROM haops.cache_hit' => 'NULL',
+		'SELECT haops_internal.size_floor(kind => \'bloat\')' => 'takes no named arguments',
 		'SELECT name FROM haops.alert_rule' => 'haops.alert_rule cannot be used .* without the extension',
 		'SELECT haops.pause()::text AS paused' => 'permission denied|cannot be used|no function',
 		'SELECT haops_internal.index_list()::text' => 'permission denied for function index_list');
@@ -145,12 +152,13 @@ subtest 'the report' => sub {
 		ok(scalar(grep { /"check":"$check"/ } @$without), $check);
 	}
 	like("@$without", qr/95 \{[^{]*CREATE INDEX[^{]*\(shop\)/, 'index advice');
-	like("@$without", qr/100 \{[^{]*Seq Scan on/, 'a plan');
+	like("@$without", qr/100 \{[^{]*Seq Scan on[^{]*(?:cost=10000000000|Disabled)/,
+		"a plan, with the database's settings");
 
 	my $alone = report(qw(--database shop));
 	is_deeply($alone->{databases}, ['shop'], '--database');
-	is_deeply([ grep { !/^100 |unused|not scanned/ } @{ of_shop($alone) } ],
-		[ grep { !/^100 |unused|not scanned/ } @$without ], 'gives the same');
+	is_deeply([ grep { !/^1[02]0 |unused|not scanned/ } @{ of_shop($alone) } ],
+		[ grep { !/^1[02]0 |unused|not scanned/ } @$without ], 'gives the same');
 	is_deeply([ grep { defined $_->{database} } @{ report()->{not_checked} } ], [], 'no check or section fails');
 
 	local $ENV{PGUSER} = 'reader';
@@ -161,9 +169,39 @@ subtest 'the report' => sub {
 		qr/shop is not checked: .*permission denied for database shop/, 'but it needs CONNECT');
 };
 
+subtest 'the report of several databases' => sub {
+	my $report = report();
+	my ($tables) = map { $_->{rows} } grep { $_->{number} == 120 } @{ $report->{sections} };
+	my ($small) = grep { $_->{database} eq 'legacy' } @$tables;
+
+	ok($tables->[0]{database} eq 'shop' && $small->{share} < 0.01, 'the largest tables make one ranking');
+	cmp_ok(List::Util::sum(map { $_->{share} } @$tables), '<', 1.05, 'with one total');
+	unlike($server->run_ok(qw(pg_haops report --language zh --data), $server->data('n1')), qr/percent used up/,
+		'a database in EUC_CN has Chinese findings');
+	my $metrics = sub { $server->ask('n1', '/metrics')->{content} };
+	ok($server->until_true(sub { $metrics->() =~ /relname="客户"/ }, 'the metrics'), 'and Chinese names in the metrics');
+};
+
+subtest 'visits' => sub {
+	my $visit = "haops_internal.report_in((SELECT oid FROM pg_database WHERE datname = 'shop'), 'part', '{\"request\":
+		{\"scope\": \"objects\"}}')";
+	my $workers = "pg_stat_activity WHERE backend_type = 'pg_haops visit'";
+	my $many = "SELECT count($visit) FROM generate_series(1, 10000)";
+	my @clients = map { $server->spawn('visits', qw(psql -X postgres), @to, '-c', $many) } 1 .. 4;
+
+	until_row('postgres', "(SELECT FROM pg_stat_activity WHERE query ~ '^SELECT count.haops' HAVING count(*) = 4) s",
+		'four sessions want a visit');
+	cmp_ok(List::Util::max(map { sql('postgres', "SELECT count(*) FROM $workers AND state = 'active'") } 1 .. 20),
+		'<=', 1, 'they take turns, and leave a place for the jobs');
+	kill 'KILL', @clients;
+	until_row('postgres', "(SELECT FROM pg_stat_activity WHERE query ~ '^SELECT count.haops' HAVING count(*) = 0) s",
+		'and they end when their clients are gone');
+};
+
 subtest 'with an extension of its own' => sub {
 	my $since = "SELECT counted_since FROM haops.unused_indexes WHERE index = 'idle' AND verdict = 'unused'";
-	my $objects = q{SELECT regexp_replace(line::jsonb::text, 'BEGIN; CREATE EXTENSION pg_haops; (.*); ROLLBACK', '\1')
+	my $objects = q{SELECT regexp_replace((line::jsonb - 'chinese')::text,
+			'BEGIN; CREATE EXTENSION pg_haops; (.*); ROLLBACK', '\1')
 		FROM json_array_elements(%s -> 'findings') line WHERE line ->> 'object' !~ '^pg_catalog' ORDER BY 1};
 	my $request = q{'{"request": {"scope": "objects"}}'};
 

@@ -45,6 +45,16 @@ test_foreign(void **state)
 	foreign("\x7F\x1B[0m", 5, "\\x7F\\x1B[0m");
 }
 
+static void
+test_clean(void **state)
+{
+	char text[] = "/srv/" MIDDLE_KINGDOM "\n\x1B\xE2\x80\xAE\xE4\xB8";
+
+	(void) state;
+	ha_text_clean(text);
+	assert_string_equal(text, "/srv/" MIDDLE_KINGDOM "???????");
+}
+
 /* Whatever the size, a text is cut between two characters and stays cut. */
 static void
 test_cut(void **state)
@@ -115,10 +125,8 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_foreign),
-		cmocka_unit_test(test_cut),
-		cmocka_unit_test(test_format),
-		cmocka_unit_test(test_random),
+		cmocka_unit_test(test_foreign), cmocka_unit_test(test_clean),  cmocka_unit_test(test_cut),
+		cmocka_unit_test(test_format),	cmocka_unit_test(test_random),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -21,6 +21,7 @@
 #include "optimizer/planner.h"
 #include "parser/analyze.h"
 #include "tcop/tcopprot.h"
+#include "runtime/server/workers.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
@@ -73,6 +74,7 @@ pin_settings(const HaStatement *statement)
 		strstr(path, "pg_temp") != NULL ? path :
 			path[0] == '\0'				? "pg_temp" :
 										  psprintf("%s, pg_temp", path));
+	ha_workers_use_owners_planner();
 	pin("row_security", "on");
 	pin("pg_stat_statements.track", "none");
 	if (LockTimeout == 0 || LockTimeout > HA_EXPLAIN_LOCK_MS)

@@ -26,7 +26,7 @@ LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT label[2], label[1], to_timestamp(id / 1000.0), value[1] * interval '1 ms', value[7]
-	FROM haops_internal.history('databases', $1, $2, step_ms => greatest(1000 * extract(epoch FROM step), 1)::bigint)
+	FROM haops_internal.history('databases', $1, $2, 0, greatest(1000 * extract(epoch FROM step), 1)::bigint)
 $$;
 COMMENT ON FUNCTION haops_internal.commit_history IS 'commits of each database and member, step by step';
 
@@ -41,7 +41,7 @@ AS $$
 		SELECT label[1] AS member, to_timestamp(id / 1000.0) AS since,
 			to_timestamp(greatest(id, value[10]) / 1000.0) AS until,
 			to_timestamp(nullif(value[11], 0) / 1000.0) AS counted, to_timestamp(nullif(value[12], 0) / 1000.0) AS reset
-		FROM haops_internal.history('load', $1, $2, step_ms => 1)),
+		FROM haops_internal.history('load', $1, $2, 0, 1)),
 	expected AS (
 		SELECT CASE WHEN this_server THEN haops_internal.history_member() ELSE member END AS member,
 			CASE WHEN NOT this_server THEN member NOT IN (SELECT member FROM haops.cluster WHERE last_seen < '10 s') END

@@ -80,7 +80,7 @@ CREATE VIEW haops_internal.recent_statement AS
 	SELECT s.database, s."user" AS username, s.queryid, s.calls,
 		(s.total_ms / 1000 - coalesce(l.value[1], 0)) / s.calls AS mean_s
 	FROM haops_internal.statement_costs(now() - interval '10 min', 'infinity', false, false) s
-	LEFT JOIN haops_internal.history('sessions', now() - interval '20 min', 'infinity', sum_over => 2 | 16 | 64) l
+	LEFT JOIN haops_internal.history('sessions', now() - interval '20 min', 'infinity', 2 | 16 | 64) l
 		ON (l.id, l.label[2], l.label[3], l.label[5]) = (s.queryid, s.database, s."user", 'Lock')
 	WHERE s.toplevel AND s.calls > 0;
 COMMENT ON VIEW haops_internal.recent_statement IS 'mean time of the statements of the last ten minutes';

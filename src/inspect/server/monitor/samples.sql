@@ -7,7 +7,7 @@ CREATE VIEW haops.cache_hit AS
 			AS hit_percent,
 		h.value[4] AS temp_bytes, h.value[5] AS temp_files, h.value[6] AS deadlocks, h.value[7] AS commits,
 		h.value[8] AS rollbacks
-	FROM haops_internal.history('databases', statement_timestamp() - interval '1 hour', 'infinity', sum_over => 4) h
+	FROM haops_internal.history('databases', statement_timestamp() - interval '1 hour', 'infinity', 4) h
 	JOIN pg_catalog.pg_database d ON d.oid = h.id::oid
 	WHERE h.label[1] = haops_internal.history_member();
 COMMENT ON VIEW haops.cache_hit IS

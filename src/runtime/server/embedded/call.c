@@ -234,7 +234,9 @@ ha_embedded_value(const char *name)
 {
 	HaScriptFunction *function = ha_script_function("haops_internal", name, 0);
 	Output output = {function, CurrentMemoryContext};
+	LOCAL_FCINFO(no_arguments, 1);
 
-	call_with_settings(function, NULL, 0, &output);
+	memset(no_arguments, 0, SizeForFunctionCallInfo(1));
+	call_with_settings(function, no_arguments, 0, &output);
 	return output.scalar.value;
 }

@@ -149,6 +149,10 @@ mark_call(Source *source, const FuncCall *call, Oid type, const char *before, co
 	int last_argument;
 	int close = closing_token(source, name + NAME_TOKENS, &last_argument);
 
+	if (call->args != NIL && IsA(llast(call->args), NamedArgExpr))
+		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("%s.%s takes no named arguments in a database without the extension pg_haops", function->schema,
+					   function->name));
 	replace_tokens(source, name, NAME_TOKENS + 1,
 				   psprintf("%s" HA_MARKER_BEGIN "%s", before, format_type_be(type), function->number,
 							call->func_variadic ? "true" : "false", call->args != NIL ? "," : ""));

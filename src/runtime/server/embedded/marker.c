@@ -20,6 +20,7 @@
 #include "runtime/server/embedded/marker.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 
 #define CARRIER F_QUOTE_NULLABLE_ANYELEMENT
@@ -205,6 +206,8 @@ ha_embedded_begin(void)
 		return;
 	ha_catalog_is_embedded = true;
 	ha_catalog_embedded_value = ha_embedded_value;
+	/* The context of an error would fill the log with expanded queries. */
+	SetConfigOption("log_error_verbosity", "terse", PGC_SUSET, PGC_S_SESSION);
 	saved_analyze = post_parse_analyze_hook;
 	post_parse_analyze_hook = after_analysis;
 	saved_needs_fmgr = needs_fmgr_hook;
