@@ -6,6 +6,7 @@
 #include "inspect/server/indexes/usage.h"
 
 #include "access/xact.h"
+#include "catalog/pg_database.h" /* get_database_oid(), since 19 */
 #include "commands/dbcommands.h"
 #include "inspect/server/monitor/monitor_collect.h"
 #include "jobs/server/visit.h"
