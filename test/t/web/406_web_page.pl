@@ -70,9 +70,14 @@ $cluster->sql('n2', q{INSERT INTO haops.alert_rule (name, query, severity, summa
 	VALUES ('hostile', 'SELECT 1 AS value', 'warning',
 		E'<script>alert(1)</script>\xE2\x80\xAE' || repeat('W', 150), '0')});
 $cluster->sql('n2', 'CREATE DATABASE "<i>crm"');
+my $locker = $cluster->session('n2', dbname => '<i>crm');
+$locker->do('BEGIN; LOCK pg_class');
+$cluster->sql('n2', q{INSERT INTO haops.alert_rule (name, query, summary, databases)
+	VALUES ('job', 'SELECT 1 WHERE false', 'a job that cannot log in', '{<i>crm}')});
 unlike(look('n2', 'hostile names', "Not watched: <i>crm.*<script>alert.*\Q$waiter", '', 390)->{text},
 	qr/\x{202E}/, 'they turn nothing');
-$cluster->sql('n2', 'DROP DATABASE "<i>crm"');
+$locker->close;
+$cluster->sql('n2', $_) for "DELETE FROM haops.alert_rule WHERE name = 'job'", 'DROP DATABASE "<i>crm"';
 $cluster->pass_time(20) if $pictures;
 $session[0]->do('ROLLBACK');
 for my $name (qw(n1 n3))
