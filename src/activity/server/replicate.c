@@ -8,16 +8,13 @@
 #include <limits.h>
 #include <unistd.h>
 
-#include "access/xlog_internal.h"
-#include "access/xloginsert.h"
+#include "access/xlog.h"
 #include "activity/query.h"
 #include "activity/segment.h"
-#include "catalog/pg_control.h"
 #include "common/clock.h"
 #include "fence/server/gate.h"
 #include "runtime/server/monitor_ask.h"
 #include "runtime/server/shmem.h"
-#include "runtime/server/wal_format.h"
 #include "runtime/server/workers.h"
 #include "utils/builtins.h"
 
@@ -26,8 +23,6 @@
 #define FETCH_LIMIT_MS 2000
 
 PG_FUNCTION_INFO_V1(ha_api_history_export);
-
-static void (*prev_redo)(XLogReaderState *record);
 
 void
 ha_activity_check_write(bool ok)
@@ -41,30 +36,16 @@ ha_activity_check_write(bool ok)
 	reported = !ok;
 }
 
-/* Must not raise an error: that would stop recovery. */
 static void
-redo(XLogReaderState *record)
+replay(const char *origin, size_t size)
 {
-	static bool reported = false;
+	size_t skip = strnlen(origin, size) + 1;
 
-	if (ha_wal_format_matches(record, RECORD_HEAD, &reported))
-	{
-		const char *origin = XLogRecGetData(record) + sizeof(RECORD_HEAD);
-		size_t size = XLogRecGetDataLen(record) - sizeof(RECORD_HEAD);
-		size_t skip = strnlen(origin, size) + 1;
-
-		if (skip < size)
-			ha_activity_check_write(ha_activity_receive(HA_ACTIVITY_DIRECTORY, origin, origin + skip, size - skip));
-	}
-	prev_redo(record);
+	if (skip < size)
+		ha_activity_check_write(ha_activity_receive(HA_ACTIVITY_DIRECTORY, origin, origin + skip, size - skip));
 }
 
-void
-ha_activity_replay_install(void)
-{
-	prev_redo = RmgrTable[RM_XLOG_ID].rm_redo;
-	RmgrTable[RM_XLOG_ID].rm_redo = redo;
-}
+const HaWalSubject ha_activity_wal_subject = {RECORD_HEAD, .replay = replay};
 
 const char *
 ha_activity_own_name(void)
@@ -98,12 +79,10 @@ ha_activity_log(const char *origin, const void *blocks, size_t size)
 {
 	if (size == 0)
 		return;
-	XLogBeginInsert();
-	XLogRegisterData(RECORD_HEAD, sizeof(RECORD_HEAD));
+	ha_wal_format_begin(RECORD_HEAD);
 	XLogRegisterData((char *) origin, (int) strlen(origin) + 1);
 	XLogRegisterData((char *) blocks, (int) size);
-	XLogSetRecordFlags(XLOG_MARK_UNIMPORTANT); /* no reason for a checkpoint, or to archive a segment */
-	XLogSetAsyncXactLSN(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
+	XLogSetAsyncXactLSN(ha_wal_format_insert());
 }
 
 void

@@ -10,9 +10,9 @@
 #include "runtime/server/compat.h"
 #include "activity/pure/kind.h"
 #include "lib/stringinfo.h"
+#include "runtime/server/wal_format.h"
 
-/* In _PG_init. */
-extern void ha_activity_replay_install(void);
+extern const HaWalSubject ha_activity_wal_subject;
 
 /* This server's name in the history: the member's, or HOST:PORT. NULL while a member does not know it. */
 extern const char *ha_activity_own_name(void);

@@ -57,16 +57,12 @@ ha_guc_hooks_failing(void)
 void
 ha_guc_hooks_define(void)
 {
-	static char *unused;
 	int flags = GUC_DISALLOW_IN_AUTO_FILE | GUC_SUPERUSER_ONLY;
 
 	for (int i = 0; i < HA_HOOK_COUNT; i++)
 		DefineCustomStringVariable(hooks[i].name, hooks[i].description,
 								   "The absolute path of a program and its arguments; no shell runs it.",
 								   &ha_guc_hook[i], "", PGC_SIGHUP, flags, check_command, NULL, NULL);
-	DefineCustomStringVariable("pg_haops.shown_failing_hook", "Shows a failing hook to the other members.", NULL,
-							   &unused, "", PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE,
-							   NULL, NULL, ha_guc_hooks_failing);
 	DefineCustomIntVariable("pg_haops.hook_timeout", "Maximum run time of a pg_haops.on_... command.", NULL,
 							&ha_guc_hook_timeout_ms, 10000, 100, 600000, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 }

@@ -16,6 +16,7 @@
 #include "cluster/server/shmem.h"
 #include "common/controldata_utils.h"
 #include "extension/server/register.h"
+#include "extension/server/request_table.h"
 #include "fence/server/gate.h"
 #include "fence/server/shmem.h"
 #include "inspect/server/history/recorder.h"
@@ -35,7 +36,6 @@
 #include "settings/server/copy.h"
 #include "replication/server/demands.h"
 #include "cluster/server/event_spool.h"
-#include "upgrade/server/extension_update.h"
 #include "fence/server/fence.h"
 #include "settings/server/guard.h"
 #include "runtime/server/guc.h"
@@ -50,7 +50,6 @@
 #include "replication/server/receiver.h"
 #include "fence/server/sessions.h"
 #include "runtime/server/shmem.h"
-#include "settings/server/shown.h"
 #include "replication/server/slot_record.h"
 #include "replication/server/standby.h"
 #include "replication/server/tablespace.h"
@@ -84,6 +83,10 @@ static const HaShmemPart *const shmem_parts[] = {
 	&ha_recorder_shmem_part,
 	&ha_alerts_shmem_part,
 	NULL,
+};
+
+static const HaWalSubject *const wal_subjects[] = {
+	&ha_activity_wal_subject, &ha_ledger_wal_subject, &ha_slot_wal_subject, &ha_archive_progress_wal_subject, NULL,
 };
 
 /* A base backup has the control file of a running primary, too; and so has one that has stopped for a switchover. */
@@ -130,9 +133,8 @@ _PG_init(void)
 	ha_guc_samples_define();
 	ha_guc_hooks_define();
 	ha_identity_define();
-	ha_shown_define();
+	ha_request_table_define();
 	ha_ledger_define();
-	ha_logins_define();
 	ha_orders_define();
 	ha_web_define();
 	ha_relay_define();
@@ -144,7 +146,7 @@ _PG_init(void)
 	ha_preflight_install(ha_legacy_renew_files);
 	ha_shmem_install(shmem_parts, before_recovery);
 	ha_no_jit_install();
-	ha_activity_replay_install();
+	ha_wal_format_install(wal_subjects, ha_preflight_member);
 	ha_standby_install(ha_preflight_member);
 	if (!ha_preflight_member)
 	{
@@ -157,8 +159,7 @@ _PG_init(void)
 	ha_workers_register(true); /* now there is room for them */
 	ha_relay_make_socket();
 	ha_guard_install();
-	ha_ledger_install();
-	ha_extension_update_install();
+	ha_request_table_install();
 	ha_tablespace_install();
 	ha_volumes_install(); /* before the fence, which is asked first then */
 	ha_fence_install(others);
@@ -168,7 +169,6 @@ _PG_init(void)
 	ha_sessions_install();
 	ha_slot_replay_install();
 	ha_archive_install();
-	ha_archive_progress_install();
 	ha_consumers_install();
 	ha_fork_heap_install();
 }

@@ -21,8 +21,6 @@
 #include <signal.h>
 
 #include "access/xact.h"
-#include "access/xloginsert.h"
-#include "catalog/pg_control.h"
 #include "executor/spi.h"
 #include "common/clock.h"
 #include "fence/server/shmem.h"
@@ -38,6 +36,7 @@
 #include "runtime/server/guc.h"
 #include "fence/server/publisher.h"
 #include "fence/server/writes.h"
+#include "runtime/server/wal_format.h"
 #include "storage/ipc.h"
 #include "tcop/dest.h"
 #include "tcop/utility.h"
@@ -305,10 +304,8 @@ is_internal(void)
 static void
 mark_internal_commit(void)
 {
-	XLogBeginInsert();
-	XLogRegisterData(HA_WAL_INTERNAL_TEXT, sizeof(HA_WAL_INTERNAL_TEXT));
-	XLogSetRecordFlags(XLOG_MARK_UNIMPORTANT);
-	(void) XLogInsert(RM_XLOG_ID, XLOG_NOOP);
+	ha_wal_format_begin(HA_WAL_INTERNAL_TEXT);
+	(void) ha_wal_format_insert();
 }
 
 static void

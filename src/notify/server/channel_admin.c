@@ -8,15 +8,13 @@
 #include "common/files.h"
 #include "notify/pure/channel_admin.h"
 #include "notify/server/channel_test.h"
+#include "notify/server/guc_sender.h"
 #include "notify/server/shmem.h"
 #include "runtime/server/encoding.h"
 #include "runtime/server/shmem.h"
-#include "settings/server/shown.h"
-#include "tcop/tcopprot.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 
-static const char *(*channel_directory)(void);
 static char pad[HA_CHANNEL_FILE_MAX];
 static bool pad_unused = false;
 
@@ -82,7 +80,7 @@ write_file(const char *path, const char *hex)
 	pad_unused = false;
 	for (size_t i = 0; i < count; i++)
 		pad[i] = (char) (pad[i] ^ bytes[i]);
-	written = ha_files_make_directory(channel_directory(), 0700) && ha_files_write(path, pad, count, 0600);
+	written = ha_files_make_directory(ha_guc_channel_path(), 0700) && ha_files_write(path, pad, count, 0600);
 	explicit_bzero(pad, sizeof(pad));
 	if (!written)
 		ereport(ERROR, errcode_for_file_access(), errmsg("could not write file \"%s\": %m", path));
@@ -92,7 +90,7 @@ static const char *
 serve_channel(const char *verb, const char *name, const char *data)
 {
 	const char *file = psprintf("%s.conf", name);
-	const char *path = psprintf("%s/%s", channel_directory(), file);
+	const char *path = psprintf("%s/%s", ha_guc_channel_path(), file);
 
 	if (strcmp(verb, "read") == 0)
 		return read_file(path);
@@ -107,26 +105,23 @@ serve_channel(const char *verb, const char *name, const char *data)
 		write_file(path, data);
 	else if (strcmp(verb, "remove") != 0)
 		ereport(ERROR, errcode(ERRCODE_PROTOCOL_VIOLATION), errmsg("unknown request about a channel"));
-	else if (!ha_files_remove(channel_directory(), file))
+	else if (!ha_files_remove(ha_guc_channel_path(), file))
 		ereport(ERROR, errcode_for_file_access(), errmsg("could not remove file \"%s\": %m", path));
 	ereport(LOG, errmsg("pg_haops: channel \"%s\" was %s", name, strcmp(verb, "write") == 0 ? "installed" : "removed"));
 	ha_channel_rescan();
 	return "";
 }
 
-static const char *
-show_reply(void)
+const char *
+ha_channel_admin_reply(void)
 {
 	const char *request = GetConfigOption(HA_CHANNEL_REQUEST, true, false);
 	const char *verb;
 	const char *name;
 	char *rest;
 
-	/* PostgreSQL 15 also calls this for every read of pg_settings. */
-	if (request == NULL || debug_query_string == NULL || strcmp(debug_query_string, HA_CHANNEL_REPLY_SQL) != 0)
+	if (request == NULL)
 		return "";
-	if (!ha_shown_is_asked(HA_CHANNEL_REPLY) && !superuser())
-		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("must be superuser to manage channels"));
 	ha_shmem_require();
 	rest = pstrdup(request);
 	verb = strsep(&rest, " ");
@@ -140,13 +135,17 @@ show_reply(void)
 	return serve_channel(verb, name, rest);
 }
 
-void
-ha_channel_admin_define(const char *(*directory)(void) )
+const char *
+ha_channel_admin_states(void)
 {
-	static char *unused;
+	HaChannelViews *views = palloc0(sizeof(HaChannelViews));
+	char *text = "";
 
-	channel_directory = directory;
-	DefineCustomStringVariable(HA_CHANNEL_REPLY, "Answers the command pg_haops channel.", NULL, &unused, "",
-							   PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL,
-							   show_reply);
+	if (ha_shmem == NULL ||
+		!ha_box_read(&ha_notify_shmem->channels_box, ha_notify_shmem->channels, views, sizeof(*views)))
+		return "";
+	for (const HaChannelView *channel = views->channel; channel < views->channel + views->count; channel++)
+		text = psprintf("%s %s=%s", text, channel->name,
+						channel->usable ? ha_queue_state_name(channel->state) : "unusable");
+	return text;
 }

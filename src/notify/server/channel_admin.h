@@ -4,7 +4,10 @@
 #ifndef HA_NOTIFY_SERVER_CHANNEL_ADMIN_H
 #define HA_NOTIFY_SERVER_CHANNEL_ADMIN_H
 
-/* `directory` says where the channels' files are. */
-extern void ha_channel_admin_define(const char *(*directory)(void) );
+/* This function carries out the session's request and returns the reply. The caller checks the role. */
+extern const char *ha_channel_admin_reply(void);
+
+/* This function returns " NAME=STATE" for each channel, which doctor compares between members. */
+extern const char *ha_channel_admin_states(void);
 
 #endif

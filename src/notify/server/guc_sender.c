@@ -4,11 +4,8 @@
 #include "runtime/server/compat.h"
 
 #include "notify/pure/card.h"
-#include "notify/server/channel_admin.h"
 #include "notify/server/guc_sender.h"
-#include "notify/server/shmem.h"
 #include "runtime/server/guc.h"
-#include "settings/server/shown.h"
 #include "utils/guc.h"
 
 int ha_guc_language = HA_LANGUAGE_EN;
@@ -39,26 +36,9 @@ ha_guc_channel_path(void)
 	return path;
 }
 
-/* " NAME=STATE" for each channel, for doctor. */
-static const char *
-show_channels(void)
-{
-	HaChannelViews *views = palloc0(sizeof(HaChannelViews));
-	char *text = "";
-
-	if (!ha_shown_is_asked("shown_channels") || ha_shmem == NULL ||
-		!ha_box_read(&ha_notify_shmem->channels_box, ha_notify_shmem->channels, views, sizeof(*views)))
-		return "";
-	for (const HaChannelView *channel = views->channel; channel < views->channel + views->count; channel++)
-		text = psprintf("%s %s=%s", text, channel->name,
-						channel->usable ? ha_queue_state_name(channel->state) : "unusable");
-	return text;
-}
-
 void
 ha_guc_sender_define(void)
 {
-	static char *unused;
 	int flags = GUC_DISALLOW_IN_AUTO_FILE | GUC_SUPERUSER_ONLY;
 
 	DefineCustomEnumVariable("pg_haops.language", "Language of notifications: en or zh.", NULL, &ha_guc_language,
@@ -71,8 +51,4 @@ ha_guc_sender_define(void)
 							"Time after which a disconnected standby or upstream is reported as lost.",
 							"Applies to servers without a cluster.", &ha_guc_monitor_stream_timeout_s, 30, 2, 43200,
 							PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
-	DefineCustomStringVariable("pg_haops.shown_channels", "Shows the channels to the other members.", NULL, &unused, "",
-							   PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL,
-							   show_channels);
-	ha_channel_admin_define(ha_guc_channel_path);
 }

@@ -11,7 +11,6 @@
 #include "access/timeline.h"
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
-#include "access/xloginsert.h"
 #include "access/xlogrecovery.h"
 #include "catalog/pg_control.h"
 #include "common/files.h"
@@ -19,7 +18,6 @@
 #include "funcapi.h"
 #include "runtime/server/guc.h"
 #include "runtime/server/row.h"
-#include "runtime/server/wal_format.h"
 #include "storage/fd.h"
 #include "utils/timestamp.h"
 #include "common/clock.h"
@@ -36,8 +34,6 @@
 #define SLOW_COMMAND_US (500 * HA_US_PER_MS)
 
 PG_FUNCTION_INFO_V1(ha_api_archive_progress);
-
-static void (*previous_redo)(XLogReaderState *record);
 
 static HaArchiveProgress *
 lock(void)
@@ -282,11 +278,9 @@ ha_archive_progress_log(bool last, bool (*may_write)(void))
 		return;
 	if (may_write())
 	{
-		XLogBeginInsert();
-		XLogRegisterData(RECORD_HEAD, sizeof(RECORD_HEAD));
+		ha_wal_format_begin(RECORD_HEAD);
 		XLogRegisterData((char *) &progress, sizeof(progress));
-		XLogSetRecordFlags(XLOG_MARK_UNIMPORTANT);
-		XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
+		XLogFlush(ha_wal_format_insert());
 		if (wants_segment && !last)
 			(void) RequestXLogSwitch(true);
 		logged = progress;
@@ -321,15 +315,13 @@ ha_archive_progress_give_up(const char *file)
 /* ---- Standbys ---- */
 
 static void
-redo(XLogReaderState *record)
+replay(const char *data, size_t bytes)
 {
-	static bool reported;
-
-	previous_redo(record);
-	if (ha_wal_format_matches(record, RECORD_HEAD, &reported) &&
-		XLogRecGetDataLen(record) == sizeof(RECORD_HEAD) + sizeof(HaArchiveProgress))
-		publish(XLogRecGetData(record) + sizeof(RECORD_HEAD));
+	if (bytes == sizeof(HaArchiveProgress))
+		publish(data);
 }
+
+const HaWalSubject ha_archive_progress_wal_subject = {RECORD_HEAD, .needs_cluster = true, .replay = replay};
 
 /* Only the former leader knows of a command that its own stop has cut off. Returns whether it has filled a hole. */
 static bool
@@ -462,13 +454,6 @@ ha_archive_progress_restore(void)
 	if (bytes != NULL && count == sizeof(HaArchiveProgress))
 		publish(bytes);
 	free(bytes);
-}
-
-void
-ha_archive_progress_install(void)
-{
-	previous_redo = RmgrTable[RM_XLOG_ID].rm_redo;
-	RmgrTable[RM_XLOG_ID].rm_redo = redo;
 }
 
 /* haops_internal.archive_progress() */

@@ -11,9 +11,11 @@
 #define HA_REPLICATION_SERVER_ARCHIVE_PROGRESS_H
 
 #include "replication/server/shmem.h"
+#include "runtime/server/wal_format.h"
 
-/* In the postmaster of a member: in _PG_init, and before recovery. */
-extern void ha_archive_progress_install(void);
+extern const HaWalSubject ha_archive_progress_wal_subject;
+
+/* In the postmaster of a member, before recovery. */
 extern void ha_archive_progress_restore(void);
 
 extern HaArchiveProgress ha_archive_progress(void);

@@ -7,8 +7,6 @@
 
 #include <sys/stat.h>
 
-#include "access/xloginsert.h"
-#include "catalog/pg_control.h"
 #include "common/clock.h"
 #include "common/files.h"
 #include "member/local.h"
@@ -300,7 +298,6 @@ write_record(HaSlotEntry *entry, int count)
 	bool open;
 
 	initStringInfo(&record);
-	appendBinaryStringInfo(&record, HA_SLOT_RECORD_HEAD, sizeof(HA_SLOT_RECORD_HEAD));
 	for (int i = 0; i < count; i++)
 	{
 		if (!append_entry(&record, &entry[i]))
@@ -309,10 +306,9 @@ write_record(HaSlotEntry *entry, int count)
 	open = may_write();
 	if (open)
 	{
-		XLogBeginInsert();
+		ha_wal_format_begin(HA_SLOT_RECORD_HEAD);
 		XLogRegisterData(record.data, record.len);
-		XLogSetRecordFlags(XLOG_MARK_UNIMPORTANT);
-		XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
+		XLogFlush(ha_wal_format_insert());
 	}
 	ha_gate_leave();
 	return open;

@@ -14,6 +14,7 @@
 #define HA_REPLICATION_SERVER_SLOT_RECORD_H
 
 #include "runtime/server/compat.h"
+#include "runtime/server/wal_format.h"
 
 /* The record: this text with its closing zero, then entries, each followed by its snapshot. Nothing is aligned. */
 #define HA_SLOT_RECORD_HEAD "pg_haops slots 2"
@@ -46,7 +47,9 @@ extern bool ha_slot_record_copies(const ReplicationSlot *slot);
 /* Of the maintenance worker of a standby: publishes whether a copy is missing, or lacks WAL that the original has. */
 extern void ha_slot_replay_look(void);
 
-/* Once, in the postmaster. */
+extern const HaWalSubject ha_slot_wal_subject;
+
+/* The postmaster calls this once, so that the copies of slots do not stop the replay of DROP DATABASE. */
 extern void ha_slot_replay_install(void);
 
 /* ---- Shared by the two ---- */

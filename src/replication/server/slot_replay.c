@@ -10,7 +10,6 @@
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "access/xlogutils.h"
-#include "catalog/pg_control.h"
 #include "commands/dbcommands_xlog.h"
 #include "common/clock.h"
 #include "common/files.h"
@@ -19,7 +18,6 @@
 #include "fence/server/holders.h"
 #include "runtime/server/shmem.h"
 #include "replication/server/slots.h"
-#include "runtime/server/wal_format.h"
 #include "storage/fd.h"
 #include "utils/memutils.h"
 
@@ -27,7 +25,6 @@
 #define DROP_TRIES 2000
 #define DROP_AGAIN_MS 5
 
-static void (*redo_usually)(XLogReaderState *record);
 static void (*redo_database_usually)(XLogReaderState *record);
 
 typedef struct Change
@@ -260,21 +257,19 @@ pause_for_wal_level(void)
 }
 
 static void
-redo(XLogReaderState *record)
+replay_record(const char *data, size_t bytes)
 {
-	const char *data = XLogRecGetData(record);
-	size_t bytes = XLogRecGetDataLen(record);
-	static bool reported;
 	MemoryContext before;
 
-	redo_usually(record);
-	if (!ha_wal_format_matches(record, HA_SLOT_RECORD_HEAD, &reported) || max_replication_slots == 0)
+	if (max_replication_slots == 0)
 		return;
 	before = MemoryContextSwitchTo(AllocSetContextCreate(TopMemoryContext, "pg_haops slots", ALLOCSET_SMALL_SIZES));
-	replay(data + sizeof(HA_SLOT_RECORD_HEAD), data + bytes);
+	replay(data, data + bytes);
 	pause_for_wal_level();
 	MemoryContextDelete(MemoryContextSwitchTo(before));
 }
+
+const HaWalSubject ha_slot_wal_subject = {HA_SLOT_RECORD_HEAD, .needs_cluster = true, .replay = replay_record};
 
 /*
  * Replay ends the server when a slot of a dropped database is in use (ReplicationSlotsDropDBSlots(), 15 to 19), and
@@ -312,8 +307,6 @@ redo_database(XLogReaderState *record)
 void
 ha_slot_replay_install(void)
 {
-	redo_usually = RmgrTable[RM_XLOG_ID].rm_redo;
-	RmgrTable[RM_XLOG_ID].rm_redo = redo;
 	redo_database_usually = RmgrTable[RM_DBASE_ID].rm_redo;
 	RmgrTable[RM_DBASE_ID].rm_redo = redo_database;
 }

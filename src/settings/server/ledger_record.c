@@ -11,15 +11,11 @@
 #include "access/genam.h"
 #include "access/table.h"
 #include "access/xlog_internal.h"
-#include "access/xloginsert.h"
-#include "catalog/pg_control.h"
 #include "catalog/pg_database.h"
 #include "catalog/pg_replication_origin.h"
 #include "commands/dbcommands.h"
-#include "commands/defrem.h"
 #include "common/files.h"
 #include "fence/server/shmem.h"
-#include "pgtools/login.h"
 #include "libpq/libpq-be.h"
 #include "pgtools/pure/ledger.h"
 #include "replication/slot.h"
@@ -28,15 +24,10 @@
 #include "runtime/server/guc.h"
 #include "runtime/server/shmem.h"
 #include "settings/server/trial_start.h"
-#include "runtime/server/wal_format.h"
-#include "tcop/utility.h"
 #include "utils/backend_status.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/varlena.h"
-
-static ProcessUtility_hook_type utility_usually;
-static void (*redo_usually)(XLogReaderState *record);
 
 static const char *
 read_file(void)
@@ -243,11 +234,9 @@ write_record(const char *text)
 
 	if (open)
 	{
-		XLogBeginInsert();
-		XLogRegisterData(HA_LEDGER_RECORD_HEAD, sizeof(HA_LEDGER_RECORD_HEAD));
+		ha_wal_format_begin(HA_LEDGER_RECORD_HEAD);
 		XLogRegisterData(unconstify(char *, text), (int) strlen(text) + 1);
-		XLogSetRecordFlags(XLOG_MARK_UNIMPORTANT);
-		XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
+		XLogFlush(ha_wal_format_insert());
 	}
 	ha_gate_leave();
 	return open;
@@ -277,43 +266,29 @@ store(const char *text)
 	tell_change(text);
 }
 
-/* Carries the statement out, if it is one of ours and a member says it. */
-static bool
-carry_out(const DoStmt *statement)
+/* Settings may be secrets, so the statement that carries them is neither logged nor shown. */
+static void
+hide_statement(void)
 {
-	const char *language = "";
-	const char *text = "";
-	const ConfigVariable *settings;
-
-	if (MyProcPort == NULL || MyProcPort->user_name == NULL || !ha_login_is_role(MyProcPort->user_name))
-		return false;
-	for (int i = 0; i < list_length(statement->args); i++)
-	{
-		DefElem *part = list_nth(statement->args, i);
-
-		*(strcmp(part->defname, "language") == 0 ? &language : &text) = defGetString(part);
-	}
-	if (strcmp(language, "pg_haops_try") != 0 && strcmp(language, "pg_haops_store") != 0)
-		return false;
-	SetConfigOption("log_min_error_statement", "panic", PGC_SUSET, PGC_S_OVERRIDE); /* settings may be secrets */
+	SetConfigOption("log_min_error_statement", "panic", PGC_SUSET, PGC_S_OVERRIDE);
 	SetConfigOption("log_min_duration_statement", "-1", PGC_SUSET, PGC_S_OVERRIDE);
 	SetConfigOption("log_min_duration_sample", "-1", PGC_SUSET, PGC_S_OVERRIDE);
 	pgstat_report_activity(STATE_RUNNING, "a change of the cluster's settings");
-	settings = try_text(text);
-	if (strcmp(language, "pg_haops_store") == 0)
-		store(text);
-	else
-		ha_trial_start(settings);
-	return true;
 }
 
-static void
-process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, ProcessUtilityContext context,
-				ParamListInfo params, QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
+void
+ha_ledger_try(const char *text)
 {
-	if (context != PROCESS_UTILITY_TOPLEVEL || !IsA(pstmt->utilityStmt, DoStmt) ||
-		!carry_out((const DoStmt *) pstmt->utilityStmt))
-		utility_usually(pstmt, query, read_only_tree, context, params, environment, dest, completion);
+	hide_statement();
+	ha_trial_start(try_text(text));
+}
+
+void
+ha_ledger_store(const char *text)
+{
+	hide_statement();
+	(void) try_text(text);
+	store(text);
 }
 
 void
@@ -335,17 +310,13 @@ ha_ledger_repeat(void)
 }
 
 static void
-redo(XLogReaderState *record)
+replay(const char *text, size_t bytes)
 {
-	static bool reported;
-	const char *data = XLogRecGetData(record);
-	size_t bytes = XLogRecGetDataLen(record);
-
-	redo_usually(record);
-	if (ha_wal_format_matches(record, HA_LEDGER_RECORD_HEAD, &reported) && bytes > sizeof(HA_LEDGER_RECORD_HEAD) &&
-		data[bytes - 1] == '\0')
-		write_file(data + sizeof(HA_LEDGER_RECORD_HEAD), WARNING);
+	if (bytes > 0 && text[bytes - 1] == '\0')
+		write_file(text, WARNING);
 }
+
+const HaWalSubject ha_ledger_wal_subject = {HA_LEDGER_RECORD_HEAD, .needs_cluster = true, .replay = replay};
 
 void
 ha_ledger_define(void)
@@ -354,13 +325,4 @@ ha_ledger_define(void)
 
 	DefineCustomIntVariable(HA_LEDGER_VERSION, "Shows which version of the cluster's settings is in force.", NULL,
 							&version, -1, -1, INT_MAX, PGC_SIGHUP, GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
-}
-
-void
-ha_ledger_install(void)
-{
-	utility_usually = ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = process_utility;
-	redo_usually = RmgrTable[RM_XLOG_ID].rm_redo;
-	RmgrTable[RM_XLOG_ID].rm_redo = redo;
 }

@@ -11,9 +11,16 @@
 #ifndef HA_SETTINGS_SERVER_LEDGER_RECORD_H
 #define HA_SETTINGS_SERVER_LEDGER_RECORD_H
 
-/* In _PG_init: the setting that tells the version in force; and, of a member, those statements and the replay. */
+#include "runtime/server/wal_format.h"
+
+extern const HaWalSubject ha_ledger_wal_subject;
+
+/* In _PG_init: the setting that tells the version in force. */
 extern void ha_ledger_define(void);
-extern void ha_ledger_install(void);
+
+/* These functions carry out the two statements, and raise an error for a text that they refuse. */
+extern void ha_ledger_try(const char *text);
+extern void ha_ledger_store(const char *text);
 
 /* Of the maintenance worker, every turn. */
 extern void ha_ledger_repeat(void);

@@ -279,8 +279,8 @@ keep_for_later(const char *hex)
 
 /* Those whom the rules in force let in, after one without a name that stands for all that come by a socket; its address
  * is a side door that was used. */
-static const char *
-show_logins(void)
+const char *
+ha_logins_admitted(void)
 {
 	char *text = palloc0(2 * (sizeof(ha_settings_shmem->logins.login) + sizeof(HaSeenLogin)) + 1);
 	char *to = text;
@@ -400,8 +400,8 @@ admits_followers(void)
 	return admits;
 }
 
-static const char *
-show_refusal(void)
+const char *
+ha_logins_refusal(void)
 {
 	const char *rest = GetConfigOption(HA_LOGIN_GIVEN, true, false);
 	bool writes = has_rules && writes_by_default();
@@ -454,17 +454,4 @@ show_refusal(void)
 			return "default_transaction_read_only is on, and not on the leader";
 	}
 	return "";
-}
-
-void
-ha_logins_define(void)
-{
-	static const char *const name[] = {"pg_haops.shown_logins", "pg_haops.shown_refusal"};
-	static const GucShowHook show[] = {show_logins, show_refusal};
-	static char *unused[lengthof(name)];
-
-	for (size_t i = 0; i < lengthof(name); i++)
-		DefineCustomStringVariable(name[i], "Lets members compare their client authentication rules.", NULL, &unused[i],
-								   "", PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL,
-								   NULL, show[i]);
 }

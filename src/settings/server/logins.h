@@ -17,7 +17,9 @@
 
 #include "libpq/libpq-be.h"
 
-extern void ha_logins_define(void);
+/* These functions give the values of pg_haops.shown_logins and pg_haops.shown_refusal. */
+extern const char *ha_logins_admitted(void);
+extern const char *ha_logins_refusal(void);
 
 /* Is it one by which the roles of pg_haops log in? With their secrets, md5 means SCRAM. */
 static inline bool

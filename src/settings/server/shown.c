@@ -10,7 +10,6 @@
 #include "member/local.h"
 #include "pgtools/certificate.h"
 #include "common/files.h"
-#include "pgtools/login.h"
 #include "pgtools/systemd_unit.h"
 #include "libpq/libpq-be.h"
 #include "pgtools/pure/ledger.h"
@@ -20,21 +19,11 @@
 #include "runtime/server/guc.h"
 #include "runtime/server/shmem.h"
 #include "settings/server/trial_start.h"
-#include "tcop/tcopprot.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 
 #define FINE "ok\n"
 #define FAULTY "error"
-
-/* PostgreSQL 15 calls the show hooks of hidden settings for every read of pg_settings, and discards the results. */
-bool
-ha_shown_is_asked(const char *name)
-{
-	return MyProcPort != NULL && MyProcPort->user_name != NULL && ha_login_is_role(MyProcPort->user_name) &&
-		debug_query_string != NULL &&
-		(strcasestr(debug_query_string, name) != NULL || strstr(debug_query_string, "pg_settings") == NULL);
-}
 
 static bool
 is_in(const ConfigVariable *line, const char *name)
@@ -76,14 +65,12 @@ typedef enum Part
 } Part;
 
 static const char *
-show_part(const char *name, Part part)
+show_part(Part part)
 {
 	ConfigVariable *head;
 	StringInfoData text;
 	bool later = false;
 
-	if (!ha_shown_is_asked(name))
-		return "";
 	if (!read_settings(part != OWN_FILES, &head))
 		return FAULTY;
 	initStringInfo(&text);
@@ -103,22 +90,22 @@ show_part(const char *name, Part part)
 	return text.data;
 }
 
-static const char *
-show_settings(void)
+const char *
+ha_shown_settings(void)
 {
-	return show_part("shown_settings", OWN_FILES);
+	return show_part(OWN_FILES);
 }
 
-static const char *
-show_all(void)
+const char *
+ha_shown_all(void)
 {
-	return show_part("shown_all", ALL_FILES);
+	return show_part(ALL_FILES);
 }
 
-static const char *
-show_later(void)
+const char *
+ha_shown_later(void)
 {
-	return show_part("shown_later", LATER_PLACES);
+	return show_part(LATER_PLACES);
 }
 
 /* A word means something else when it begins with a quote: "all" is a name. So other quotes begin later. */
@@ -157,14 +144,12 @@ add_rule(StringInfo text, const TokenizedAuthLine *line)
 }
 
 static const char *
-show_rules(const char *name, const char *path)
+show_rules(const char *path)
 {
 	HaAuthFile file = {0};
 	StringInfoData text;
 	bool ok = true;
 
-	if (!ha_shown_is_asked(name))
-		return "";
 	if (!ha_auth_file_read(path, &file))
 		return errno == ENOENT ? FINE : FAULTY;
 	initStringInfo(&text);
@@ -175,25 +160,23 @@ show_rules(const char *name, const char *path)
 	return ok ? text.data : FAULTY;
 }
 
-static const char *
-show_hba(void)
+const char *
+ha_shown_hba(void)
 {
-	return show_rules("shown_hba", HbaFileName);
+	return show_rules(HbaFileName);
 }
 
-static const char *
-show_ident(void)
+const char *
+ha_shown_ident(void)
 {
-	return show_rules("shown_ident", IdentFileName);
+	return show_rules(IdentFileName);
 }
 
-static const char *
-show_issuer(void)
+const char *
+ha_shown_issuer(void)
 {
 	static char issuer[128];
 
-	if (!ha_shown_is_asked("shown_issuer"))
-		return "";
 	ha_certificate_issuer(GetConfigOption("ssl_cert_file", false, false), issuer, sizeof(issuer));
 	return issuer;
 }
@@ -237,8 +220,8 @@ trusts_behind_socket(void)
 		 !ha_files_lets_others_in(ha_shown_after_reload("unix_socket_directories")));
 }
 
-static const char *
-show_places(void)
+const char *
+ha_shown_places(void)
 {
 	const char *const name[] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf"};
 	const char *const path[] = {ConfigFileName, HbaFileName, IdentFileName};
@@ -247,7 +230,7 @@ show_places(void)
 	bool private = false;
 	bool outside = false;
 
-	if (!ha_shown_is_asked("shown_places") || !read_settings(false, &head))
+	if (!read_settings(false, &head))
 		return "";
 	for (size_t i = 0; i < lengthof(name); i++)
 	{
@@ -284,13 +267,13 @@ ha_shown_member_file(void)
 	return head != NULL ? head->filename : NULL;
 }
 
-static const char *
-show_start(void)
+const char *
+ha_shown_start(void)
 {
 	const char *cause;
 	HaSystemdUnit unit;
 
-	if (!ha_shown_is_asked("shown_start") || ha_shmem == NULL)
+	if (ha_shmem == NULL)
 		return "";
 	ha_configuration_refresh();
 	if (ha_configuration_prevents_start())
@@ -343,20 +326,4 @@ ha_shown_will_be_on(const char *name)
 	bool on;
 
 	return parse_bool(ha_shown_after_reload(name), &on) && on;
-}
-
-void
-ha_shown_define(void)
-{
-	static const char *const name[] = {"pg_haops.shown_settings", "pg_haops.shown_hba",	  "pg_haops.shown_ident",
-									   "pg_haops.shown_start",	  "pg_haops.shown_all",	  "pg_haops.shown_later",
-									   "pg_haops.shown_issuer",	  "pg_haops.shown_places"};
-	static const GucShowHook show[] = {show_settings, show_hba,	  show_ident,  show_start,
-									   show_all,	  show_later, show_issuer, show_places};
-	static char *unused[lengthof(name)];
-
-	for (size_t i = 0; i < lengthof(name); i++)
-		DefineCustomStringVariable(name[i], "Shows a configuration file to the other members.", NULL, &unused[i], "",
-								   PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL,
-								   show[i]);
 }

@@ -18,10 +18,15 @@
 #ifndef HA_SETTINGS_SERVER_SHOWN_H
 #define HA_SETTINGS_SERVER_SHOWN_H
 
-extern void ha_shown_define(void);
-
-/* For the show hook of such a setting: does a member want its value? */
-extern bool ha_shown_is_asked(const char *name);
+/* These functions give the values of those settings (extension/server/request_table.h). */
+extern const char *ha_shown_settings(void);
+extern const char *ha_shown_hba(void);
+extern const char *ha_shown_ident(void);
+extern const char *ha_shown_all(void);
+extern const char *ha_shown_later(void);
+extern const char *ha_shown_issuer(void);
+extern const char *ha_shown_places(void);
+extern const char *ha_shown_start(void);
 
 /* What the files say of a setting, which a promotion reloads; else its present value. */
 extern const char *ha_shown_after_reload(const char *name);

@@ -6,18 +6,16 @@
 #include "upgrade/server/extension_update.h"
 
 #include "access/xact.h"
-#include "commands/defrem.h"
 #include "commands/extension.h"
+#include "common/fault.h"
 #include "executor/spi.h"
-#include "pgtools/login.h"
 #include "pgtools/schema.h"
-#include "libpq/libpq-be.h"
 #include "postmaster/bgworker.h"
 #include "runtime/server/catalog_version.h"
 #include "runtime/server/workers.h"
 #include "storage/dsm.h"
 #include "storage/ipc.h"
-#include "tcop/utility.h"
+#include "tcop/tcopprot.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/snapmgr.h"
@@ -34,7 +32,6 @@ typedef struct UpdateJob
 	char warnings[HA_SCHEMA_RESULT_SIZE / 2];
 } UpdateJob;
 
-static ProcessUtility_hook_type prev_process_utility;
 static emit_log_hook_type prev_emit_log;
 static UpdateJob *own_job;
 
@@ -163,39 +160,20 @@ run_job(Oid database, bool update, bool install)
 	dsm_detach(segment);
 }
 
-static bool
-handle_request(const DoStmt *statement)
+void
+ha_extension_update_check(const char *database)
 {
-	const char *language = "";
-	const char *database = "";
-
-	if (MyProcPort == NULL || MyProcPort->user_name == NULL || !ha_login_is_role(MyProcPort->user_name))
-		return false;
-	for (int i = 0; i < list_length(statement->args); i++)
-	{
-		DefElem *part = list_nth(statement->args, i);
-
-		*(strcmp(part->defname, "language") == 0 ? &language : &database) = defGetString(part);
-	}
-	if (strcmp(language, HA_SCHEMA_CHECK) != 0 && strcmp(language, HA_SCHEMA_UPDATE) != 0 &&
-		strcmp(language, HA_SCHEMA_INSTALL) != 0)
-		return false;
-	run_job(atooid(database), strcmp(language, HA_SCHEMA_UPDATE) == 0, strcmp(language, HA_SCHEMA_INSTALL) == 0);
-	return true;
-}
-
-static void
-process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, ProcessUtilityContext context,
-				ParamListInfo params, QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
-{
-	if (context != PROCESS_UTILITY_TOPLEVEL || !IsA(pstmt->utilityStmt, DoStmt) ||
-		!handle_request((const DoStmt *) pstmt->utilityStmt))
-		prev_process_utility(pstmt, query, read_only_tree, context, params, environment, dest, completion);
+	run_job(atooid(database), false, false);
 }
 
 void
-ha_extension_update_install(void)
+ha_extension_update_update(const char *database)
 {
-	prev_process_utility = ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = process_utility;
+	run_job(atooid(database), true, false);
+}
+
+void
+ha_extension_update_create(const char *database)
+{
+	run_job(atooid(database), false, true);
 }

@@ -9,8 +9,10 @@
 
 #include "runtime/server/compat.h"
 
-/* In _PG_init of a member. */
-extern void ha_extension_update_install(void);
+/* These functions carry out the three requests. `database` is an OID as text. */
+extern void ha_extension_update_check(const char *database);
+extern void ha_extension_update_update(const char *database);
+extern void ha_extension_update_create(const char *database);
 
 extern PGDLLEXPORT void ha_extension_update_main(Datum arg);
 
