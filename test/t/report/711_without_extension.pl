@@ -233,5 +233,6 @@ subtest 'a sample that is larger than the slot of a job' => sub {
 	until_row('postgres', '(SELECT FROM haops_internal.index_seen HAVING count(*) < 1000) s', 'until it is dropped');
 } if $ENV{PG_HAOPS_LONG};
 
-unlike($server->log_of('n1'), qr/was terminated by signal|could not take its sample/, 'no worker has failed');
+is(join("\n", grep { /was terminated by signal|could not take its sample/ } split /\n/, $server->log_of('n1')), '',
+	'no worker has failed');
 done_testing();
