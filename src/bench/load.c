@@ -35,46 +35,57 @@
 static bool
 lock(HaLoad *load, HaFault *fault)
 {
-	const char *answer;
+	static const char sql[] =
+		"SELECT pg_try_advisory_lock(" LOCK "), current_database() = current_setting("
+		"'pg_haops.database', true) IS NOT FALSE," /* our looks are not among a report's statements */
+		" (SELECT set_config(name, 'none', false) FROM pg_settings"
+		" WHERE name = 'pg_stat_statements.track' AND has_parameter_privilege(name, 'SET'))";
+	PGresult *result;
+	bool ok;
 
 	ha_pgconn_close(load->conn);
-	load->conn = ha_pgconn_open(ha_path(LEADER "%s", load->conninfo).text, NULL, CONNECT_US, fault);
-	answer = ha_load_ask(load, fault,
-						 "SELECT pg_try_advisory_lock(" LOCK "), current_database() = current_setting("
-						 "'pg_haops.database', true) IS NOT FALSE," /* our looks are not among a report's statements */
-						 " (SELECT set_config(name, 'none', false) FROM pg_settings"
-						 " WHERE name = 'pg_stat_statements.track' AND has_parameter_privilege(name, 'SET'))");
-	if (answer != NULL && answer[0] != 't')
-		return ha_fault_lasting(fault, "pg_locks shows the session that holds the advisory lock " LOCK,
-								"another load test runs");
-	return answer != NULL &&
-		(answer[2] == 't' ||
+	load->conn = ha_pgconn_open(ha_pgconn_target(ha_path(LEADER "%s", load->conninfo).text, CONNECT_US), fault);
+	result = ha_pgconn_query(ha_load_leader(load), HA_SQL(sql), fault);
+	ok = result != NULL &&
+		(ha_pgconn_is_true(result, 0, 0) ||
+		 ha_fault_lasting(fault, "pg_locks shows the session that holds the advisory lock " LOCK,
+						  "another load test runs")) &&
+		(ha_pgconn_is_true(result, 0, 1) ||
 		 ha_fault_lasting(fault, "specify that database with --dbname; the load runs in a separate one",
 						  "it needs the database of pg_haops.database"));
+	PQclear(result);
+	return ok;
+}
+
+static bool
+execute(const HaLoad *load, const char *sql, HaFault *fault)
+{
+	return ha_pgconn_value(ha_load_leader(load), HA_SQL(sql), NULL, 0, fault);
 }
 
 /* CREATE DATABASE can't give the comment, so a limit that nobody else would choose stands in for it until then. */
 static bool
 drop_database(HaLoad *load, HaFault *fault)
 {
-	const char *answer = ha_load_ask(load, fault,
-									 "SELECT (shobj_description(oid, 'pg_database') = '" MARK
-									 "' OR datconnlimit = 734651) IS TRUE AND NOT datistemplate"
-									 " FROM pg_database WHERE datname = '" HA_LOAD_DATABASE "'");
+	static const char is_ours[] = "SELECT (shobj_description(oid, 'pg_database') = '" MARK
+								  "' OR datconnlimit = 734651) IS TRUE AND NOT datistemplate"
+								  " FROM pg_database WHERE datname = '" HA_LOAD_DATABASE "'";
+	char answer[8];
+	bool ok = ha_pgconn_value(ha_load_leader(load), HA_SQL(is_ours), answer, sizeof(answer), fault);
 
-	if (answer == NULL || answer[0] == '\0')
-		return answer != NULL;
+	if (answer[0] == '\0')
+		return ok;
 	if (answer[0] != 't')
 		return ha_fault_lasting(fault, "rename it", "there is a database " HA_LOAD_DATABASE " that is not ours");
 	/* It waits for every process, also for an archive command that hangs, and keeps VACUUM from its work meanwhile. */
-	if (ha_load_ask(load, fault, "SET statement_timeout = '60 s'") == NULL)
+	if (!execute(load, "SET statement_timeout = '60 s'", fault))
 		return false;
 	/* Only a superuser's FORCE ends an autovacuum worker; without FORCE anybody's does (15 to 18). */
-	if (ha_load_ask(load, fault, "DROP DATABASE " HA_LOAD_DATABASE " WITH (FORCE)") == NULL &&
+	if (!execute(load, "DROP DATABASE " HA_LOAD_DATABASE " WITH (FORCE)", fault) &&
 		(!ha_fault_has_sqlstate(fault, HA_SQLSTATE_INSUFFICIENT_PRIVILEGE) ||
-		 ha_load_ask(load, fault, "DROP DATABASE " HA_LOAD_DATABASE) == NULL))
+		 !execute(load, "DROP DATABASE " HA_LOAD_DATABASE, fault)))
 		return ha_fault_prefix(fault, "it was not dropped (if by a timeout, the server's log says who held that up): ");
-	return ha_load_ask(load, fault, "SET statement_timeout = 0") != NULL;
+	return execute(load, "SET statement_timeout = 0", fault);
 }
 
 static double
@@ -82,8 +93,8 @@ wal_position(const HaLoad *load, HaFault *fault)
 {
 	char answer[32];
 
-	return ha_pgconn_ask_on(load->conn, "SELECT pg_current_wal_lsn() - '0/0'", answer, sizeof(answer),
-							HA_LOAD_SILENT_US, fault) ?
+	return ha_pgconn_value(ha_pgconn_session(load->conn, HA_LOAD_SILENT_US),
+						   HA_SQL("SELECT pg_current_wal_lsn() - '0/0'"), answer, sizeof(answer), fault) ?
 		strtod(answer, NULL) :
 		-1;
 }
@@ -134,11 +145,13 @@ static const char identity[] =
 static bool
 may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 {
-	const char *answer = ha_load_ask(load, fault, HA_SCHEMA_ENTER) != NULL ? ha_load_ask(load, fault, identity) : NULL;
-	json_t *server = answer != NULL ? json_loads(answer, 0, NULL) : NULL;
+	char answer[512];
+	bool ok = execute(load, HA_SCHEMA_ENTER, fault) &&
+		ha_pgconn_value(ha_load_leader(load), HA_SQL(identity), answer, sizeof(answer), fault);
+	json_t *server = ok ? json_loads(answer, 0, NULL) : NULL;
 	json_int_t room = json_integer_value(json_object_get(server, "free_connections"));
 
-	if (answer != NULL && server == NULL)
+	if (ok && server == NULL)
 		return ha_fault(fault, "GRANT pg_monitor, pg_checkpoint to this role",
 						"this role would not see whether others work, or may make no checkpoint");
 	if (server == NULL)
@@ -149,7 +162,8 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	json_object_update(about, server);
 	json_decref(server);
 	if (load->on_standby &&
-		(load->standby = ha_pgconn_open(ha_path(STANDBY "%s", load->conninfo).text, NULL, CONNECT_US, fault)) == NULL)
+		(load->standby = ha_pgconn_open(ha_pgconn_target(ha_path(STANDBY "%s", load->conninfo).text, CONNECT_US),
+										fault)) == NULL)
 		return ha_fault_prefix(fault, "no standby is among the hosts: ");
 	ha_load_watch_standbys(load);
 	room -= SPARE_CONNECTIONS;
@@ -168,8 +182,9 @@ note_settings(const HaLoad *load, json_t *about, HaFault *fault)
 		" WHERE vartype <> 'string' AND name !~ '^(transaction_|in_hot_standby$|(pg_haops[.].*)?port$)'"
 		" OR name IN ('synchronous_standby_names', 'server_version')";
 	char answer[32768];
-	struct pg_conn *own = ha_pgconn_open(load->own, NULL, CONNECT_US, fault);
-	bool ok = own != NULL && ha_pgconn_ask_on(own, settings, answer, sizeof(answer), LEADER_US, fault);
+	struct pg_conn *own = ha_pgconn_open(ha_pgconn_target(load->own, CONNECT_US), fault);
+	bool ok = own != NULL &&
+		ha_pgconn_value(ha_pgconn_session(own, LEADER_US), HA_SQL(settings), answer, sizeof(answer), fault);
 
 	ha_pgconn_close(own);
 	if (ok)
@@ -198,14 +213,16 @@ ha_load_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	if (!ha_pgconn_add_server(load->own, sizeof(load->own), load->conn))
 		return ha_fault(fault, NULL, "the server's name is too long");
 	load->has_database = true;
-	if (!ha_load_ask(load, fault,
-					 "CREATE DATABASE " HA_LOAD_DATABASE
-					 " TEMPLATE template0 CONNECTION LIMIT 734651 ALLOW_CONNECTIONS false") ||
-		!ha_load_ask(load, fault,
-					 "COMMENT ON DATABASE " HA_LOAD_DATABASE " IS '" MARK "'; REVOKE ALL ON DATABASE " HA_LOAD_DATABASE
-					 " FROM PUBLIC; ALTER ROLE CURRENT_USER IN DATABASE " HA_LOAD_DATABASE
-					 " SET search_path = public; ALTER ROLE CURRENT_USER IN DATABASE " HA_LOAD_DATABASE
-					 " SET statement_timeout = 0; ALTER DATABASE " HA_LOAD_DATABASE " ALLOW_CONNECTIONS true"))
+	if (!execute(load,
+				 "CREATE DATABASE " HA_LOAD_DATABASE
+				 " TEMPLATE template0 CONNECTION LIMIT 734651 ALLOW_CONNECTIONS false",
+				 fault) ||
+		!execute(load,
+				 "COMMENT ON DATABASE " HA_LOAD_DATABASE " IS '" MARK "'; REVOKE ALL ON DATABASE " HA_LOAD_DATABASE
+				 " FROM PUBLIC; ALTER ROLE CURRENT_USER IN DATABASE " HA_LOAD_DATABASE
+				 " SET search_path = public; ALTER ROLE CURRENT_USER IN DATABASE " HA_LOAD_DATABASE
+				 " SET statement_timeout = 0; ALTER DATABASE " HA_LOAD_DATABASE " ALLOW_CONNECTIONS true",
+				 fault))
 		return false;
 	if (load->sysbench)
 		ha_load_sysbench_begin(load, load->own, 1, 0, -1, &task);
@@ -325,17 +342,17 @@ static bool
 prepare_run(HaLoad *load, HaFault *fault)
 {
 	char sql[8192];
-	char none[8];
-	struct pg_conn *own = ha_pgconn_open(load->own, NULL, CONNECT_US, fault);
+	struct pg_conn *own = ha_pgconn_open(ha_pgconn_target(load->own, CONNECT_US), fault);
 	bool ok = (load->sysbench ||
-			   ha_pgconn_ask_on(own, "TRUNCATE public.pgbench_history; SELECT " HA_LOAD_HISTORY_FILE,
-								load->history_file, sizeof(load->history_file), LEADER_US, fault)) &&
-		ha_pgconn_ask_on(own, vacuum, sql, sizeof(sql), LEADER_US, fault) &&
-		(sql[0] == '\0' || ha_pgconn_ask_on(own, sql, none, sizeof(none), 60 * LEADER_US, fault));
+			   ha_pgconn_value(ha_pgconn_session(own, LEADER_US),
+							   HA_SQL("TRUNCATE public.pgbench_history; SELECT " HA_LOAD_HISTORY_FILE),
+							   load->history_file, sizeof(load->history_file), fault)) &&
+		ha_pgconn_value(ha_pgconn_session(own, LEADER_US), HA_SQL(vacuum), sql, sizeof(sql), fault) &&
+		(sql[0] == '\0' || ha_pgconn_value(ha_pgconn_session(own, 60 * LEADER_US), HA_SQL(sql), NULL, 0, fault));
 
 	ha_pgconn_close(own);
 	ha_files_empty(load->folder);
-	return ok && ha_load_ask(load, fault, "CHECKPOINT") != NULL && ha_load_await_standbys(load, fault);
+	return ok && execute(load, "CHECKPOINT", fault) && ha_load_await_standbys(load, fault);
 }
 
 /* pgbench's own script writes one row of history for each transaction that its log has. */

@@ -14,6 +14,7 @@
 #include "bench/ladder.h"
 #include "backup/repository.h"
 #include "common/task.h"
+#include "pgtools/pgconn.h"
 
 #define HA_LOAD_DATABASE "haops_bench"
 
@@ -89,8 +90,8 @@ extern bool ha_load_end(HaLoad *load, HaFault *fault);
 #define HA_LOAD_SILENT_US (10 * HA_SECOND_US) /* then the leader is taken for gone */
 #define HA_LOAD_HISTORY_FILE "pg_relation_filenode('public.pgbench_history')"
 
-/* The answer is in a static buffer; NULL with a fault. */
-extern const char *ha_load_ask(const HaLoad *load, HaFault *fault, const char *sql);
+/* Queries to the leader have ten minutes on this target, because a checkpoint may take long. */
+extern HaPgTarget ha_load_leader(const HaLoad *load);
 
 /* Connects to the standbys among the hosts, whose own slots keep the same WAL. */
 extern void ha_load_watch_standbys(HaLoad *load);

@@ -11,7 +11,7 @@
 #include "pgtools/pgconn.h"
 #include "common/process.h"
 
-#define ASK_US (600 * HA_SECOND_US) /* a checkpoint may take long */
+#define ASK_US (600 * HA_SECOND_US)
 #define CONNECT_US (2 * HA_SECOND_US)
 #define GLANCES 200
 #define MISSES_MAX 3
@@ -20,37 +20,35 @@
 #define DRAIN_US (60 * HA_SECOND_US)
 #define STILL_US (11 * HA_SECOND_US) /* a standby reports its replay every ten seconds */
 
-const char *
-ha_load_ask(const HaLoad *load, HaFault *fault, const char *sql)
+HaPgTarget
+ha_load_leader(const HaLoad *load)
 {
-	static char answer[1 << 16];
-
-	return ha_pgconn_ask_on(load->conn, sql, answer, sizeof(answer), ASK_US, fault) ? answer : NULL;
+	return ha_pgconn_session(load->conn, ASK_US);
 }
 
 /* Half of what a slot may keep, and a tenth of each disk, stay untouched. One that is read may keep up. */
 static const char dangers[] =
-	"SELECT 'a slot has lost WAL' FROM pg_replication_slots WHERE wal_status = 'lost' HAVING count(*) > %2$ld"
-	" UNION ALL SELECT format('the slot %%s would lose WAL', slot_name) FROM pg_replication_slots"
+	"SELECT 'a slot has lost WAL' FROM pg_replication_slots WHERE wal_status = 'lost' HAVING count(*) > $2"
+	" UNION ALL SELECT format('the slot %s would lose WAL', slot_name) FROM pg_replication_slots"
 	" WHERE restart_lsn IS NOT NULL"
-	" AND safe_wal_size - least(%1$.0f, CASE WHEN active THEN pg_current_wal_lsn() - restart_lsn END)"
+	" AND safe_wal_size - least($1::numeric, CASE WHEN active THEN pg_current_wal_lsn() - restart_lsn END)"
 	" < pg_size_bytes(current_setting('max_slot_wal_keep_size')) / 2"
-	" UNION ALL SELECT format('the disk of %%s has only %%s left', path, pg_size_pretty(free_bytes)) FROM"
+	" UNION ALL SELECT format('the disk of %s has only %s left', path, pg_size_pretty(free_bytes)) FROM"
 	" haops.disk_space"
-	" WHERE free_bytes - %1$.0f < total_bytes / 10"
+	" WHERE free_bytes - $1::numeric < total_bytes / 10"
 	" UNION ALL SELECT 'the archive fails or hangs' FROM haops.wal_archiving WHERE state IN ('failing', 'no command')"
 	" OR oldest_ready_age > '1 min' AND state <> 'off' AND (last_archived_at > now() - interval '1 min') IS NOT TRUE"
 	" LIMIT 1";
 
 /* safe_wal_size does not follow the WAL that a standby receives. */
 static const char dangers_there[] =
-	"SELECT format('the slot %%s on a standby would lose WAL', slot_name) FROM pg_replication_slots,"
+	"SELECT format('the slot %s on a standby would lose WAL', slot_name) FROM pg_replication_slots,"
 	" pg_wal_lsn_diff(greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()), restart_lsn) kept,"
 	" pg_size_bytes(current_setting('max_slot_wal_keep_size')) most"
-	" WHERE most >= 0 AND slot_name !~ '^pg_haops' AND kept + least(%1$.0f, CASE WHEN active THEN kept END)"
+	" WHERE most >= 0 AND slot_name !~ '^pg_haops' AND kept + least($1::numeric, CASE WHEN active THEN kept END)"
 	" > greatest(most, pg_size_bytes(current_setting('wal_keep_size'))) - most / 2"
-	" UNION ALL SELECT format('the disk of %%s on a standby has only %%s left', path, pg_size_pretty(free_bytes))"
-	" FROM haops.disk_space WHERE free_bytes - %1$.0f < total_bytes / 10 LIMIT 1";
+	" UNION ALL SELECT format('the disk of %s on a standby has only %s left', path, pg_size_pretty(free_bytes))"
+	" FROM haops.disk_space WHERE free_bytes - $1::numeric < total_bytes / 10 LIMIT 1";
 
 static const char others[] =
 	"SELECT format('%s works in the database %s: say --force if that does not matter', usename, datname)"
@@ -62,11 +60,11 @@ static const char others[] =
 	" FROM pg_stat_subscription s JOIN pg_stat_activity a USING (pid) WHERE a.xact_start IS NOT NULL LIMIT 1";
 
 static bool
-finds_nothing(struct pg_conn *conn, const char *sql, HaFault *fault)
+finds_nothing(struct pg_conn *conn, HaSql sql, HaFault *fault)
 {
 	char answer[512];
 
-	return ha_pgconn_ask_on(conn, sql, answer, sizeof(answer), HA_LOAD_SILENT_US, fault) &&
+	return ha_pgconn_value(ha_pgconn_session(conn, HA_LOAD_SILENT_US), sql, answer, sizeof(answer), fault) &&
 		(answer[0] == '\0' || ha_fault(fault, NULL, "%s", answer));
 }
 
@@ -83,7 +81,8 @@ nobody_comes(HaLoad *load, HaFault *fault)
 	HaUs now_us = ha_clock_now().mono_us;
 	char answer[32];
 
-	if (!ha_pgconn_ask_on(load->conn, sessions, answer, sizeof(answer), HA_LOAD_SILENT_US, fault))
+	if (!ha_pgconn_value(ha_pgconn_session(load->conn, HA_LOAD_SILENT_US), HA_SQL(sessions), answer, sizeof(answer),
+						 fault))
 		return false;
 	if (atol(answer) > load->sessions)
 	{
@@ -113,24 +112,25 @@ ha_load_watch_standbys(HaLoad *load)
 		port = more_ports != NULL ? strsep(&more_ports, ",") : port; /* one serves all */
 		if (ha_pgconn_add(conninfo.text, sizeof(conninfo.text), "host", strsep(&more_hosts, ",")) &&
 			ha_pgconn_add(conninfo.text, sizeof(conninfo.text), "port", port))
-			one->conn = ha_pgconn_open(conninfo.text, NULL, 3 * CONNECT_US, &(HaFault){0});
-		if (ha_pgconn_ask_on(one->conn, slot, one->slot, sizeof(one->slot), HA_LOAD_SILENT_US, &(HaFault){0}))
+			one->conn = ha_pgconn_open(ha_pgconn_target(conninfo.text, 3 * CONNECT_US), &(HaFault){0});
+		if (ha_pgconn_value(ha_pgconn_session(one->conn, HA_LOAD_SILENT_US), HA_SQL(slot), one->slot, sizeof(one->slot),
+							&(HaFault){0}))
 			one->conninfo = conninfo;
 	}
 }
 
-/* By the leader's word. The name of a slot has only letters, digits and underscores. */
+/* By the leader's word. */
 static bool
 takes_wal(const HaLoad *load, const HaLoadWatched *standby)
 {
-	HaPath active = ha_path("SELECT 1 FROM pg_replication_slots WHERE active AND slot_name = '%s'", standby->slot);
+	HaSql active = HA_SQL("SELECT 1 FROM pg_replication_slots WHERE active AND slot_name = $1", standby->slot);
 
-	return strchr(standby->slot, '\'') == NULL && !finds_nothing(load->conn, active.text, &(HaFault){0});
+	return !finds_nothing(load->conn, active, &(HaFault){0});
 }
 
 /* One that has gone takes no WAL, and does not end the test. When it is back, it is watched again, or the test ends. */
 static bool
-standby_is_safe(const HaLoad *load, HaLoadWatched *standby, const char *sql, HaFault *fault)
+standby_is_safe(const HaLoad *load, HaLoadWatched *standby, HaSql sql, HaFault *fault)
 {
 	char answer[512];
 	HaFault why = {0};
@@ -141,8 +141,9 @@ standby_is_safe(const HaLoad *load, HaLoadWatched *standby, const char *sql, HaF
 		return true;
 	}
 	if (standby->conn == NULL)
-		standby->conn = ha_pgconn_open(standby->conninfo.text, NULL, CONNECT_US, &why);
-	if (standby->conn != NULL && ha_pgconn_ask_on(standby->conn, sql, answer, sizeof(answer), HA_LOAD_SILENT_US, &why))
+		standby->conn = ha_pgconn_open(ha_pgconn_target(standby->conninfo.text, CONNECT_US), &why);
+	if (standby->conn != NULL &&
+		ha_pgconn_value(ha_pgconn_session(standby->conn, HA_LOAD_SILENT_US), sql, answer, sizeof(answer), &why))
 	{
 		standby->misses = 0;
 		return answer[0] == '\0' || ha_fault(fault, NULL, "%s", answer);
@@ -157,20 +158,18 @@ standby_is_safe(const HaLoad *load, HaLoadWatched *standby, const char *sql, HaF
 bool
 ha_load_is_safe(HaLoad *load, double reserve_bytes, HaFault *fault)
 {
-	HaPath there = ha_path(dangers_there, reserve_bytes);
-	char sql[sizeof(dangers) + 256];
+	HaSqlNumber reserve = ha_pgconn_number((int64_t) reserve_bytes);
 
-	snprintf(sql, sizeof(sql), dangers, reserve_bytes, load->lost_slots);
-	if (!finds_nothing(load->conn, sql, fault))
+	if (!finds_nothing(load->conn, HA_SQL(dangers, reserve.text, ha_pgconn_number(load->lost_slots).text), fault))
 		return false;
 	for (HaLoadWatched *one = load->watched; one < load->watched + HA_LOAD_WATCHED_MAX; one++)
 	{
-		if (one->conninfo.text[0] != '\0' && !standby_is_safe(load, one, there.text, fault))
+		if (one->conninfo.text[0] != '\0' && !standby_is_safe(load, one, HA_SQL(dangers_there, reserve.text), fault))
 			return false;
 	}
 	return load->force ||
-		(finds_nothing(load->conn, others, fault) && nobody_comes(load, fault) &&
-		 (load->standby == NULL || finds_nothing(load->standby, others, fault)));
+		(finds_nothing(load->conn, HA_SQL(others), fault) && nobody_comes(load, fault) &&
+		 (load->standby == NULL || finds_nothing(load->standby, HA_SQL(others), fault)));
 }
 
 bool
@@ -178,7 +177,7 @@ ha_load_is_alone(const HaLoad *load, HaFault *fault)
 {
 	for (int i = 0; !load->force && i < GLANCES && ha_process_pause(HA_SECOND_US / GLANCES); i++)
 	{
-		if (!finds_nothing(load->conn, others, fault))
+		if (!finds_nothing(load->conn, HA_SQL(others), fault))
 			return false;
 	}
 	return true;
@@ -200,12 +199,13 @@ bool
 ha_load_look(const HaLoad *load, HaLoadStep *step, HaFault *fault)
 {
 	char lags[4096];
-	bool answered = ha_pgconn_ask_on(load->conn, sight, lags, sizeof(lags), HA_LOAD_SILENT_US, fault);
+	bool answered = ha_pgconn_value(ha_pgconn_session(load->conn, HA_LOAD_SILENT_US), HA_SQL(sight), lags, sizeof(lags),
+									fault);
 	json_t *seen = answered ? json_loads(lags, 0, NULL) : NULL;
 	char waiting[4096];
 	bool ok = answered &&
-		ha_pgconn_ask_on(load->standby != NULL ? load->standby : load->conn, waits, waiting, sizeof(waiting),
-						 HA_LOAD_SILENT_US, fault);
+		ha_pgconn_value(ha_pgconn_session(load->standby != NULL ? load->standby : load->conn, HA_LOAD_SILENT_US),
+						HA_SQL(waits), waiting, sizeof(waiting), fault);
 	const char *name;
 	json_t *value;
 
@@ -244,33 +244,36 @@ ha_load_await_standbys(const HaLoad *load, HaFault *fault)
 		"SELECT sum(replay_lsn - '0/0') FROM pg_stat_replication WHERE pg_current_wal_lsn() - replay_lsn > 1048576";
 	HaUs until_us = ha_clock_now().mono_us + DRAIN_US;
 	HaUs moved_us = ha_clock_now().mono_us;
-	const char *answer;
+	char answer[32];
 	char last[32] = "";
+	bool ok;
 
-	while ((answer = ha_load_ask(load, fault, behind)) != NULL && answer[0] != '\0' &&
-		   ha_clock_now().mono_us < until_us && ha_clock_now().mono_us - moved_us < STILL_US)
+	while ((ok = ha_pgconn_value(ha_load_leader(load), HA_SQL(behind), answer, sizeof(answer), fault)) &&
+		   answer[0] != '\0' && ha_clock_now().mono_us < until_us && ha_clock_now().mono_us - moved_us < STILL_US)
 	{
 		moved_us = strcmp(answer, last) != 0 ? ha_clock_now().mono_us : moved_us;
 		snprintf(last, sizeof(last), "%.31s", answer);
 		if (!ha_process_pause(HA_SECOND_US / 10))
 			return ha_fault(fault, NULL, "interrupted");
 	}
-	return answer != NULL;
+	return ok;
 }
 
 bool
 ha_load_choose_server(HaLoad *load, HaFault *fault)
 {
 	HaUs until_us = ha_clock_now().mono_us + DRAIN_US;
-	const char *lsn = ha_load_ask(load, fault, "SELECT pg_current_wal_flush_lsn()");
-	HaPath behind = ha_path(
-		"SELECT 'the standby has not replayed the data within a minute' WHERE pg_last_wal_replay_lsn() < '%.20s'",
-		lsn != NULL ? lsn : "");
+	char lsn[32];
+	bool ok = ha_pgconn_value(ha_load_leader(load), HA_SQL("SELECT pg_current_wal_flush_lsn()"), lsn, sizeof(lsn),
+							  fault);
+	HaSql behind =
+		HA_SQL("SELECT 'the standby has not replayed the data within a minute' WHERE pg_last_wal_replay_lsn() < $1",
+			   lsn);
 
 	memcpy(load->loaded, load->own, sizeof(load->loaded));
-	if (lsn == NULL || !load->on_standby)
-		return lsn != NULL;
-	while (!finds_nothing(load->standby, behind.text, fault))
+	if (!ok || !load->on_standby)
+		return ok;
+	while (!finds_nothing(load->standby, behind, fault))
 	{
 		if (ha_clock_now().mono_us > until_us || !ha_process_pause(HA_SECOND_US / 10))
 			return false;
@@ -285,17 +288,18 @@ static double
 history_rows(const HaLoad *load, struct pg_conn *conn)
 {
 	char conninfo[2048] = "dbname=" HA_LOAD_DATABASE;
-	HaPath count = ha_path("SELECT count(*) FROM public.pgbench_history WHERE " HA_LOAD_HISTORY_FILE "::text = '%s'",
-						   load->history_file);
+	HaSql count = HA_SQL("SELECT count(*) FROM public.pgbench_history WHERE " HA_LOAD_HISTORY_FILE "::text = $1",
+						 load->history_file);
 	char answer[32];
 	HaFault ignored;
 
-	if (ha_pgconn_ask_on(conn, "SELECT count(*) FROM pg_database WHERE datname = '" HA_LOAD_DATABASE "'", answer,
-						 sizeof(answer), CONNECT_US, &ignored) &&
+	if (ha_pgconn_value(ha_pgconn_session(conn, CONNECT_US),
+						HA_SQL("SELECT count(*) FROM pg_database WHERE datname = '" HA_LOAD_DATABASE "'"), answer,
+						sizeof(answer), &ignored) &&
 		answer[0] == '0')
 		return 0;
 	return ha_pgconn_add_server(conninfo, sizeof(conninfo), conn) &&
-			ha_pgconn_ask(conninfo, NULL, count.text, answer, sizeof(answer), DRAIN_US, &ignored) ?
+			ha_pgconn_value(ha_pgconn_target(conninfo, DRAIN_US), count, answer, sizeof(answer), &ignored) ?
 		strtod(answer, NULL) :
 		-1;
 }
@@ -308,15 +312,17 @@ ha_load_probe(const HaLoad *load, int64_t *wall_us, double *rows)
 	char answer[32];
 	HaFault ignored;
 
-	if (ha_pgconn_ask_on(load->conn, "SELECT pg_current_xact_id()", answer, sizeof(answer), CONNECT_US, &ignored))
+	if (ha_pgconn_value(ha_pgconn_session(load->conn, CONNECT_US), HA_SQL("SELECT pg_current_xact_id()"), answer,
+						sizeof(answer), &ignored))
 		return false;
 	*wall_us = 0;
 	*rows = -1;
 	while (*wall_us == 0 && ha_clock_now().mono_us < until_us && ha_process_pause(HA_SECOND_US / 50))
 	{
-		struct pg_conn *conn = ha_pgconn_open(conninfo.text, NULL, 3 * CONNECT_US, &ignored);
+		struct pg_conn *conn = ha_pgconn_open(ha_pgconn_target(conninfo.text, 3 * CONNECT_US), &ignored);
 
-		if (ha_pgconn_ask_on(conn, "SELECT pg_current_xact_id()", answer, sizeof(answer), CONNECT_US, &ignored))
+		if (ha_pgconn_value(ha_pgconn_session(conn, CONNECT_US), HA_SQL("SELECT pg_current_xact_id()"), answer,
+							sizeof(answer), &ignored))
 			*wall_us = ha_clock_wall_us();
 		if (*wall_us != 0)
 			*rows = history_rows(load, conn);

@@ -10,26 +10,26 @@
 #include "common/pure/text.h"
 #include "pgtools/member_query.h"
 
-/* Names may be in any encoding, and may have line ends. A limit of -2 marks an interrupted DROP DATABASE. */
+/* Names may be in any encoding. A limit of -2 marks an interrupted DROP DATABASE. */
 #define DATABASES_SQL \
 	"SET client_encoding = 'SQL_ASCII';" \
-	" SELECT oid, datistemplate::int, datallowconn::int, encode(namesend(datname), 'hex')" \
+	" SELECT oid, datistemplate, datallowconn, datname" \
 	" FROM pg_database WHERE datname <> 'template0' AND datconnlimit <> -2 ORDER BY datname"
 
-static struct pg_conn *
-connect_standalone(const HaReach *reach, const char *database, const char *application, HaFault *fault)
+static HaPgTarget
+standalone_target(const HaReach *reach, const char *database, const char *application)
 {
-	char conninfo[3 * PATH_MAX] = "";
+	HaPgTarget target = {reach->limit_us, .untracked = true,
+						 .login_hint = "outside a cluster, PGUSER and ~/.pgpass give the role and its password"};
 	HaPostmaster postmaster;
 	const char *directory = postmaster.socket_directory;
-	struct pg_conn *conn;
 	HaPath host;
 
 	ha_pgdata_postmaster(reach->places.data, &postmaster);
 	if (!postmaster.alive)
 	{
-		ha_fault(fault, "start it", "no server runs in \"%s\"", reach->places.data);
-		return NULL;
+		ha_fault(&target.fault, "start it", "no server runs in \"%s\"", reach->places.data);
+		return target;
 	}
 	if (directory[0] == '\0')
 		host = ha_path("localhost");
@@ -38,45 +38,20 @@ connect_standalone(const HaReach *reach, const char *database, const char *appli
 	else /* relative to the data directory */
 		host = ha_path("/proc/%d/cwd/%s", (int) postmaster.pid, directory);
 	unsetenv("PGHOSTADDR"); /* it would lead to another server */
-	ha_pgconn_add(conninfo, sizeof(conninfo), "host", host.text);
-	ha_pgconn_add(conninfo, sizeof(conninfo), "port", ha_path("%d", postmaster.port).text);
-	ha_pgconn_add(conninfo, sizeof(conninfo), "application_name", application);
-	ha_pgconn_add(conninfo, sizeof(conninfo), "dbname", database != NULL ? database : HA_LOGIN_DATABASE);
-	conn = ha_pgconn_open_untracked(conninfo, reach->limit_us, fault);
-	if (conn == NULL)
-	{
-		HaText hint = ha_text(fault->hint, sizeof(fault->hint));
-
-		ha_text_add(&hint, "outside a cluster, PGUSER and ~/.pgpass give the role and its password");
-	}
-	return conn;
+	ha_pgconn_add(target.conninfo, sizeof(target.conninfo), "host", host.text);
+	ha_pgconn_add(target.conninfo, sizeof(target.conninfo), "port", ha_path("%d", postmaster.port).text);
+	ha_pgconn_add(target.conninfo, sizeof(target.conninfo), "application_name", application);
+	ha_pgconn_add(target.conninfo, sizeof(target.conninfo), "dbname", database != NULL ? database : HA_LOGIN_DATABASE);
+	return target;
 }
 
-struct pg_conn *
-ha_databases_connect(const HaReach *reach, const HaMember *member, const char *database, const char *application,
-					 HaFault *fault)
+HaPgTarget
+ha_databases_target(const HaReach *reach, const HaMember *member, const char *database, const char *application)
 {
 	const HaMemberLogin login = {&reach->contact.key, member, application, .limit_us = reach->limit_us,
 								 .database = database};
 
-	return reach->is_standalone ? connect_standalone(reach, database, application, fault) :
-								  ha_member_connect(&login, fault);
-}
-
-bool
-ha_databases_ask(const HaReach *reach, const HaMember *member, const char *sql, char *text, size_t size, HaUs limit_us,
-				 HaFault *fault)
-{
-	const HaMemberLogin login = {&reach->contact.key, member, "pg_haops", .limit_us = limit_us};
-	struct pg_conn *conn;
-	bool ok;
-
-	if (!reach->is_standalone)
-		return ha_member_query(&login, sql, text, size, fault);
-	conn = connect_standalone(reach, NULL, login.application, fault);
-	ok = ha_pgconn_ask_on(conn, sql, text, size, limit_us, fault);
-	ha_pgconn_close(conn);
-	return ok;
+	return reach->is_standalone ? standalone_target(reach, database, application) : ha_member_login(&login);
 }
 
 void
@@ -90,18 +65,17 @@ ha_databases_clean(char *text)
 }
 
 static void
-read_row(char *row, HaDatabase *database)
+read_row(const PGresult *result, int row, HaDatabase *database)
 {
-	database->oid = strtoul(row, &row, 10);
-	database->is_template = strtoul(row, &row, 10) != 0;
-	database->allows_connections = strtoul(row, &row, 10) != 0;
-	row += *row == '\t';
-	for (size_t i = 0; i < strlen(row) / 2 && i < sizeof(database->name) - 1; i++)
-	{
-		long byte = strtol((char[]){row[2 * i], row[2 * i + 1], '\0'}, NULL, 16);
+	const char *name = ha_pgconn_text(result, row, 3);
 
-		database->name[i] = (char) byte;
-		database->label[i] = (char) (byte < ' ' ? '?' : byte);
+	database->oid = strtoul(ha_pgconn_text(result, row, 0), NULL, 10);
+	database->is_template = ha_pgconn_is_true(result, row, 1);
+	database->allows_connections = ha_pgconn_is_true(result, row, 2);
+	for (size_t i = 0; name[i] != '\0' && i < sizeof(database->name) - 1; i++)
+	{
+		database->name[i] = name[i];
+		database->label[i] = (char) ((unsigned char) name[i] < ' ' ? '?' : name[i]);
 	}
 	ha_databases_clean(database->label);
 }
@@ -109,19 +83,17 @@ read_row(char *row, HaDatabase *database)
 HaDatabase *
 ha_databases_list(const HaReach *reach, const HaMember *member, HaFault *fault)
 {
-	static char rows[4 * 1024 * 1024];
-	char *rest = rows;
-	size_t count = 1;
+	PGresult *result = ha_pgconn_query(ha_databases_target(reach, member, NULL, "pg_haops"), HA_SQL(DATABASES_SQL),
+									   fault);
 	HaDatabase *list;
 
-	if (!ha_databases_ask(reach, member, DATABASES_SQL, rows, sizeof(rows), reach->limit_us, fault))
+	if (result == NULL)
 		return NULL;
-	for (const char *c = rows; *c != '\0'; c++)
-		count += *c == '\n';
-	list = calloc(count + 1, sizeof(*list));
+	list = calloc((size_t) PQntuples(result) + 1, sizeof(*list));
 	if (list == NULL)
 		ha_fault(fault, NULL, "out of memory");
-	for (size_t i = 0; list != NULL && i < count; i++)
-		read_row(strsep(&rest, "\n"), &list[i]);
+	for (int row = 0; list != NULL && row < PQntuples(result); row++)
+		read_row(result, row, &list[row]);
+	PQclear(result);
 	return list;
 }

@@ -5,6 +5,7 @@
 #define HA_CLI_DATABASES_H
 
 #include "cli/reach.h"
+#include "pgtools/pgconn.h"
 
 #define HA_DATABASE_NAME_SIZE 64
 
@@ -21,12 +22,8 @@ typedef struct HaDatabase
  * To a member by the cluster's key. To a standalone server (`member` is then ignored) by its socket, as PGUSER or the
  * operating system user. `database` NULL = postgres.
  */
-extern struct pg_conn *ha_databases_connect(const HaReach *reach, const HaMember *member, const char *database,
-											const char *application, HaFault *fault);
-
-/* One query in the database postgres, as ha_pgconn_ask(). */
-extern bool ha_databases_ask(const HaReach *reach, const HaMember *member, const char *sql, char *text, size_t size,
-							 HaUs limit_us, HaFault *fault);
+extern HaPgTarget
+ha_databases_target(const HaReach *reach, const HaMember *member, const char *database, const char *application);
 
 /* All but template0, by name, and then one with the OID 0. To be freed; NULL with a fault. */
 extern HaDatabase *ha_databases_list(const HaReach *reach, const HaMember *member, HaFault *fault);

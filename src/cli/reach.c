@@ -13,7 +13,6 @@
 #include "common/path.h"
 #include "common/pure/foreign_message.h"
 #include "pgtools/member_query.h"
-#include "settings/bring.h"
 #include "member/witness.h"
 #include "peer/address.h"
 #include "common/files.h"
@@ -259,7 +258,7 @@ ha_reach_wal_refused(const HaReach *reach, const HaMember *member, bool logs_in,
 	HaFault said = {.text = ""};
 	bool harmless;
 
-	ha_pgconn_close(ha_member_connect(&login, &said));
+	ha_pgconn_close(ha_pgconn_open(ha_member_login(&login), &said));
 
 	/* The first two are cluster/server/admission.c's: it does not lead, or we do not say which member we are. */
 	harmless = ha_fault_has_sqlstate(&said, HA_SQLSTATE_CANNOT_CONNECT_NOW) ||
@@ -282,11 +281,12 @@ ha_reach_would_start(const HaReach *reach, const HaMember *member, HaFault *faul
 
 	if (member == NULL || (member->flags & HA_MEMBER_DATA) == 0)
 		return true;
-	if (!ha_bring_ask(&reach->contact.key, member, "SHOW pg_haops.shown_start", answer, sizeof(answer), &why))
+	if (!ha_pgconn_value(ha_member_target(&reach->contact.key, member), HA_SQL("SHOW pg_haops.shown_start"), answer,
+						 sizeof(answer), &why))
 		ha_command_say("whether %s would start again is not known: it takes no question", member->name);
 	else if (strncmp(answer, "ok", 2) == 0 &&
-			 ha_bring_ask(&reach->contact.key, member, ha_path(HA_LOGIN_TRY_SQL, "").text, rules, sizeof(rules),
-						  &why) &&
+			 ha_pgconn_value(ha_member_target(&reach->contact.key, member), HA_SQL_LITERALS(HA_LOGIN_TRY_SQL, ""),
+							 rules, sizeof(rules), &why) &&
 			 rules[0] != '\0')
 		snprintf(answer, sizeof(answer), "%s%s", failed, rules);
 	ha_fault_clean(answer);

@@ -7,13 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "settings/bring.h"
+#include "pgtools/member_query.h"
 #include "common/path.h"
 #include "common/process.h"
 #include "pgtools/pgconn.h"
 #include "pgtools/schema.h"
 #include "common/pure/text.h"
 
+#define REQUEST_SQL(language) "DO LANGUAGE " language " $1; SHOW " HA_SCHEMA_RESULT
 #define STANDALONE_VERSION_SQL \
 	"SET exit_on_error = off; SET lock_timeout = '10s'; SET client_min_messages = warning; " HA_SCHEMA_VERSION_SQL
 
@@ -99,7 +100,6 @@ visit_standalone(HaReach *reach, HaExtensionAction action, HaDatabaseVisitor vis
 	for (HaDatabase *database = databases; database->oid != 0 && !ha_process_interrupted(); database++)
 	{
 		char version[HA_STATUS_SOFTWARE_SIZE];
-		char nothing[8];
 		HaFault why = {.text = ""};
 		struct pg_conn *conn;
 		bool ok;
@@ -111,12 +111,13 @@ visit_standalone(HaReach *reach, HaExtensionAction action, HaDatabaseVisitor vis
 			ha_command_say("database %s: skipped, because it does not accept connections", database->label);
 			continue;
 		}
-		conn = ha_databases_connect(reach, NULL, database->name, application, &why);
+		conn = ha_pgconn_open(ha_databases_target(reach, NULL, database->name, application), &why);
 		ha_pgconn_tell_notices(conn, (HaTeller){report_warning, database->label});
-		ok = ha_pgconn_ask_on(conn, STANDALONE_VERSION_SQL, version, sizeof(version), reach->limit_us, &why);
+		ok = ha_pgconn_value(ha_pgconn_session(conn, reach->limit_us), HA_SQL(STANDALONE_VERSION_SQL), version,
+							 sizeof(version), &why);
 		if (ok && change_sql(action, version) != NULL)
-			ok = ha_pgconn_ask_on(conn, change_sql(action, version), nothing, sizeof(nothing),
-								  HA_SCHEMA_UPDATE_LIMIT_MS * HA_US_PER_MS, &why);
+			ok = ha_pgconn_value(ha_pgconn_session(conn, HA_SCHEMA_UPDATE_LIMIT_MS * HA_US_PER_MS),
+								 HA_SQL(change_sql(action, version)), NULL, 0, &why);
 		ha_pgconn_close(conn);
 		visit(self, database, ok ? version : NULL, ok ? NULL : &why);
 	}
@@ -128,9 +129,9 @@ static bool
 visit_leader(HaReach *reach, const HaStatus *leader, HaExtensionAction action, HaDatabaseVisitor visit, void *self,
 			 HaFault *fault)
 {
-	static const char *const requests[] = {[HA_EXTENSION_CHECK] = HA_SCHEMA_CHECK,
-										   [HA_EXTENSION_UPDATE] = HA_SCHEMA_UPDATE,
-										   [HA_EXTENSION_INSTALL] = HA_SCHEMA_INSTALL};
+	static const char *const requests[] = {[HA_EXTENSION_CHECK] = REQUEST_SQL(HA_SCHEMA_CHECK),
+										   [HA_EXTENSION_UPDATE] = REQUEST_SQL(HA_SCHEMA_UPDATE),
+										   [HA_EXTENSION_INSTALL] = REQUEST_SQL(HA_SCHEMA_INSTALL)};
 	static char result[HA_SCHEMA_RESULT_SIZE];
 	const HaMember *member = ha_config_member(&leader->config, leader->id);
 	HaDatabase *databases = ha_databases_list(reach, member, fault);
@@ -140,17 +141,19 @@ visit_leader(HaReach *reach, const HaStatus *leader, HaExtensionAction action, H
 
 	for (const HaDatabase *database = databases; ok && database->oid != 0; database++)
 	{
-		HaPath sql = ha_path("DO LANGUAGE %s '%lu'; SHOW " HA_SCHEMA_RESULT, requests[action], database->oid);
+		HaPgTarget target = ha_databases_target(reach, member, NULL, "pg_haops");
+		HaSqlNumber oid = ha_pgconn_number((int64_t) database->oid);
 		char *warnings = result;
 		HaFault why = {.text = ""};
 
 		if (!applies(action, database))
 			continue;
-		if (!ha_databases_ask(reach, member, sql.text, result, sizeof(result), limit_us, &why))
+		target.limit_us = limit_us;
+		if (!ha_pgconn_value(target, HA_SQL_LITERALS(requests[action], oid.text), result, sizeof(result), &why))
 		{
 			visit(self, database, NULL, &why);
-			ok = ha_bring_ask(&reach->contact.key, member, "SELECT 1", result, sizeof(result),
-							  fault); /* still there? */
+			ok = ha_pgconn_value(ha_member_target(&reach->contact.key, member), HA_SQL("SELECT 1"), NULL, 0,
+								 fault); /* still there? */
 			continue;
 		}
 		visit(self, database, strsep(&warnings, "\n"), NULL);

@@ -27,7 +27,7 @@
  * (settings/server/logins.h).
  */
 #define HA_LOGIN_GIVEN "haops_trial.logins"
-#define HA_LOGIN_TRY_SQL "SET " HA_LOGIN_GIVEN " = '%s'; SHOW pg_haops.shown_refusal"
+#define HA_LOGIN_TRY_SQL "SET " HA_LOGIN_GIVEN " = $1; SHOW pg_haops.shown_refusal"
 #define HA_LOGIN_PASSFILE "passfile"
 #define HA_LOGIN_AUTHORITY "authority.crt"
 #define HA_LOGIN_SERVER_NAME_SIZE 64

@@ -3,52 +3,43 @@
  */
 #include "pgtools/member_query.h"
 
-#include "common/mac.h"
 #include "peer/resolver.h"
 #include "common/files.h"
-#include "common/path.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <openssl/evp.h>
 
-static bool
-prepare(const HaMemberLogin *login, char conninfo[HA_LOGIN_CONNINFO_SIZE], char password[HA_LOGIN_PASSWORD_SIZE],
-		HaFault *fault)
+#define USUAL_LIMIT_US (10 * HA_SECOND_US)
+
+HaPgTarget
+ha_member_login(const HaMemberLogin *login)
 {
-	if (!ha_resolver_lookup(login->member->sql_host, &(HaHost){""}, fault))
-		return false;
-	return (ha_login_conninfo(login->key, login->member, login->application, conninfo) &&
-			ha_pgconn_add(conninfo, HA_LOGIN_CONNINFO_SIZE, "dbname", login->database) &&
-			ha_pgconn_add(conninfo, HA_LOGIN_CONNINFO_SIZE, "replication", login->replication ? "true" : NULL) &&
-			ha_login_password(login->key, password)) ||
-		ha_fault(fault, NULL, "could not prepare the login to %s", login->member->name);
+	HaPgTarget target = {login->limit_us, .key = login->key, .replication = login->replication,
+						 .member = login->member};
+
+	if (ha_resolver_lookup(login->member->sql_host, &(HaHost){""}, &target.fault) &&
+		!(ha_login_conninfo(login->key, login->member, login->application, target.conninfo) &&
+		  ha_pgconn_add(target.conninfo, sizeof(target.conninfo), "dbname", login->database)))
+	{
+		target.conninfo[0] = '\0';
+		ha_fault(&target.fault, NULL, "could not prepare the login to %s", login->member->name);
+	}
+	return target;
 }
 
-bool
-ha_member_query(const HaMemberLogin *login, const char *sql, char *text, size_t size, HaFault *fault)
+static void
+name_member(const HaMember *member, HaFault *fault)
 {
-	char conninfo[HA_LOGIN_CONNINFO_SIZE];
-	char password[HA_LOGIN_PASSWORD_SIZE];
-	bool ok;
-
-	text[0] = '\0';
-	ok = prepare(login, conninfo, password, fault) &&
-		ha_pgconn_ask(conninfo, password, sql, text, size, login->limit_us, fault);
-	ha_mac_wipe(password, sizeof(password));
-	return ok;
+	ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", member->name, member->sql_host);
 }
 
-struct pg_conn *
-ha_member_connect(const HaMemberLogin *login, HaFault *fault)
+HaPgTarget
+ha_member_target(const HaKey *key, const HaMember *member)
 {
-	char conninfo[HA_LOGIN_CONNINFO_SIZE];
-	char password[HA_LOGIN_PASSWORD_SIZE];
-	struct pg_conn *conn = prepare(login, conninfo, password, fault) ?
-		ha_pgconn_open(conninfo, password, login->limit_us, fault) :
-		NULL;
+	HaPgTarget target = ha_member_login(&(HaMemberLogin){key, member, "pg_haops", .limit_us = USUAL_LIMIT_US});
 
-	ha_mac_wipe(password, sizeof(password));
-	return conn;
+	target.explain = name_member;
+	return target;
 }
 
 #define PIECE_BYTES (18 * 1024 * 1024) /* a login for each: a usual segment is one. A multiple of 3, for base 64 */
@@ -66,10 +57,11 @@ ha_member_copy_file(const HaMemberLogin *login, const char *from, uint32_t size,
 		ha_fault(fault, NULL, "out of memory");
 	for (uint32_t at = 0; ok && there && at < size; at += PIECE_BYTES)
 	{
-		HaPath sql = ha_path("SELECT replace(encode(pg_read_binary_file('%s', %u, %d, true), 'base64'), chr(10), '')",
-							 from, at, PIECE_BYTES);
-
-		ok = ha_member_query(login, sql.text, text, TEXT_BYTES, fault);
+		ok = ha_pgconn_value(
+			ha_member_login(login),
+			HA_SQL("SELECT replace(encode(pg_read_binary_file($1, $2, $3, true), 'base64'), chr(10), '')", from,
+				   ha_pgconn_number(at).text, ha_pgconn_number(PIECE_BYTES).text),
+			text, TEXT_BYTES, fault);
 		there = ok && EVP_DecodeBlock(bytes + at, (unsigned char *) text, (int) strlen(text)) > 0;
 	}
 	if (ok && there && !ha_files_write(to, bytes, size, 0600))

@@ -1,5 +1,5 @@
 /*
- * member_query.h: logs in to a member's PostgreSQL by the cluster's key. The password never leaves these functions.
+ * member_query.h: the targets of queries (pgconn.h) that log in to a member's PostgreSQL by the cluster's key.
  */
 #ifndef HA_PGTOOLS_MEMBER_QUERY_H
 #define HA_PGTOOLS_MEMBER_QUERY_H
@@ -17,9 +17,11 @@ typedef struct HaMemberLogin
 	bool replication;
 } HaMemberLogin;
 
-/* As ha_pgconn_ask() and ha_pgconn_open(). */
-extern bool ha_member_query(const HaMemberLogin *login, const char *sql, char *text, size_t size, HaFault *fault);
-extern struct pg_conn *ha_member_connect(const HaMemberLogin *login, HaFault *fault);
+/* This function resolves the member's host, so a target is meant to be used at once. */
+extern HaPgTarget ha_member_login(const HaMemberLogin *login);
+
+/* This is the usual login of a command. It has ten seconds, and its faults name the member. */
+extern HaPgTarget ha_member_target(const HaKey *key, const HaMember *member);
 
 /* Copies a file of that size from its data directory, durably. One that is missing is no fault, and is not written. */
 extern bool

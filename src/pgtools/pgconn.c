@@ -1,13 +1,16 @@
 /*
  * pgconn.c: see pgconn.h.
  */
-#include <libpq-fe.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/clock.h"
+#include "common/mac.h"
 #include "common/pure/text.h"
+#include "pgtools/login.h"
 #include "pgtools/pgconn.h"
 #include "pgtools/pgconn_pool.h"
 #include "common/process.h"
@@ -26,7 +29,7 @@
 #define SETTLE_TRIES 10
 #define HAS_TRANSACTION_TIMEOUT 170000
 
-#define CONNINFO_SIZE 8192
+#define TOO_LONG "the server's answer is too long"
 #define TURN_MS 200
 #define XLOG_DATA_HEAD_BYTES 25 /* 'w', two positions, a time */
 
@@ -68,25 +71,6 @@ connect_until(PGconn *conn, HaUs until_us, HaFault *fault)
 }
 
 static bool
-take_rows(const PGresult *result, char *text, size_t size, HaFault *fault)
-{
-	size_t used = strlen(text);
-
-	for (int field = 0; field < PQntuples(result) * PQnfields(result); field++)
-	{
-		int column = field % PQnfields(result);
-		const char *before = column > 0 ? "\t" : used > 0 ? "\n" : "";
-		int added = snprintf(text + used, size - used, "%s%s", before,
-							 PQgetvalue(result, field / PQnfields(result), column));
-
-		if (added < 0 || (size_t) added >= size - used)
-			return ha_fault(fault, NULL, "the server's answer is too long");
-		used += (size_t) added;
-	}
-	return true;
-}
-
-static bool
 query_fault(const PGconn *conn, const PGresult *result, HaFault *fault)
 {
 	const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
@@ -96,51 +80,136 @@ query_fault(const PGconn *conn, const PGresult *result, HaFault *fault)
 	return false;
 }
 
-static bool
-await_rows(PGconn *conn, char *text, size_t size, HaUs until_us, HaFault *fault)
+/* This function returns the SQL with each $N replaced, to be freed. It returns NULL if libpq refuses a value. */
+static char *
+with_literals(PGconn *conn, const HaSql *sql)
 {
-	bool ok = true;
-	PGresult *result;
+	char *text = NULL;
+	size_t size;
+	FILE *stream = open_memstream(&text, &size);
+	bool ok = stream != NULL;
 
-	do
+	for (const char *c = sql->word[0]; ok && *c != '\0'; c++)
 	{
-		while (PQisBusy(conn))
+		if (c[0] == '$' && c[1] >= '1' && c[1] <= '0' + sql->count)
 		{
-			if (!wait_for(conn, POLLIN, until_us, fault))
-				return false;
-			if (PQconsumeInput(conn) != 1)
-				return ha_pgconn_fault(conn, "a query failed", fault);
+			const char *value = sql->word[*++c - '0'];
+			char *literal = value != NULL ? PQescapeLiteral(conn, value, strlen(value)) : NULL;
+
+			ok = (value == NULL || literal != NULL) && fputs(literal != NULL ? literal : "NULL", stream) >= 0;
+			PQfreemem(literal);
 		}
-		result = PQgetResult(conn);
-		if (result != NULL && PQresultStatus(result) == PGRES_TUPLES_OK)
-			ok = ok && take_rows(result, text, size, fault);
-		else if (result != NULL && PQresultStatus(result) != PGRES_COMMAND_OK)
-			ok = ok && query_fault(conn, result, fault);
-		PQclear(result);
-	} while (result != NULL);
-	return ok;
+		else
+			ok = fputc(*c, stream) != EOF;
+	}
+	if (stream != NULL && fclose(stream) == 0 && ok)
+		return text;
+	free(text);
+	return NULL;
 }
 
 static bool
-ask_until(PGconn *conn, const char *sql, char *text, size_t size, HaUs until_us, HaFault *fault)
+send_sql(PGconn *conn, const HaSql *sql, HaFault *fault)
 {
-	return PQsendQuery(conn, sql) == 1 ? await_rows(conn, text, size, until_us, fault) :
-										 ha_pgconn_fault(conn, "a query failed", fault);
+	int formats[HA_SQL_PARAMETERS_MAX];
+	char *text = NULL;
+	bool ok;
+
+	for (int i = 0; i < HA_SQL_PARAMETERS_MAX; i++)
+		formats[i] = sql->binary_bytes[i] > 0;
+	if (sql->count == 0)
+		ok = PQsendQuery(conn, sql->word[0]) == 1;
+	else if (sql->as_literals)
+		ok = (text = with_literals(conn, sql)) != NULL && PQsendQuery(conn, text) == 1;
+	else
+		ok = PQsendQueryParams(conn, sql->word[0], sql->count, NULL, sql->word + 1, sql->binary_bytes, formats, 0) == 1;
+	free(text);
+	return ok || ha_pgconn_fault(conn, "a query failed", fault);
+}
+
+static bool
+flush_until(PGconn *conn, HaUs until_us, HaFault *fault)
+{
+	int left;
+
+	while ((left = PQflush(conn)) == 1)
+	{
+		if (!wait_for(conn, POLLOUT, until_us, fault))
+			return false;
+	}
+	return left == 0 || ha_pgconn_fault(conn, "a query failed", fault);
+}
+
+static bool
+await_result(PGconn *conn, HaUs until_us, HaFault *fault)
+{
+	while (PQisBusy(conn))
+	{
+		if (!wait_for(conn, POLLIN, until_us, fault))
+			return false;
+		if (PQconsumeInput(conn) != 1)
+			return ha_pgconn_fault(conn, "a query failed", fault);
+	}
+	return true;
+}
+
+static bool
+is_acceptable(const PGconn *conn, const PGresult *result, HaFault *fault)
+{
+	if (PQresultStatus(result) != PGRES_TUPLES_OK && PQresultStatus(result) != PGRES_COMMAND_OK)
+		return query_fault(conn, result, fault);
+	return PQresultMemorySize(result) <= HA_PGCONN_ANSWER_MAX || ha_fault(fault, NULL, TOO_LONG);
+}
+
+/* The results after an error are read too, so that the session can be used again. */
+static PGresult *
+query_until(PGconn *conn, const HaSql *sql, HaUs until_us, HaFault *fault)
+{
+	PGresult *kept = NULL;
+	PGresult *result;
+	bool ok = true;
+	bool answered;
+
+	(void) PQsetnonblocking(conn, 1); /* This fails only for a broken connection, which the next step reports. */
+	if (!send_sql(conn, sql, fault) || !flush_until(conn, until_us, fault))
+		return NULL;
+	while ((answered = await_result(conn, until_us, fault)) && (result = PQgetResult(conn)) != NULL)
+	{
+		bool replaces = PQresultStatus(result) == PGRES_TUPLES_OK || PQresultStatus(kept) != PGRES_TUPLES_OK;
+
+		ok = ok && is_acceptable(conn, result, fault);
+		PQclear(replaces ? kept : result);
+		kept = replaces ? result : kept;
+	}
+	if (ok && answered)
+		return kept;
+	PQclear(kept);
+	return NULL;
+}
+
+static bool
+run_until(PGconn *conn, const char *sql, HaUs until_us, HaFault *fault)
+{
+	PGresult *result = query_until(conn, &HA_SQL(sql), until_us, fault);
+	bool ok = result != NULL;
+
+	PQclear(result);
+	return ok;
 }
 
 /* The shortest statement_timeout may end the first statement, but not each time. */
 static bool
-settle(PGconn *conn, char *text, size_t size, HaUs until_us, HaFault *fault)
+settle(PGconn *conn, HaUs until_us, HaFault *fault)
 {
 	int tries = 1;
 
-	while (!ask_until(conn, SETTINGS, text, size, until_us, fault))
+	while (!run_until(conn, SETTINGS, until_us, fault))
 	{
 		if (tries++ == SETTLE_TRIES || PQtransactionStatus(conn) != PQTRANS_IDLE)
 			return false;
 	}
 	return PQserverVersion(conn) < HAS_TRANSACTION_TIMEOUT ||
-		ask_until(conn, "SET transaction_timeout = 0", text, size, until_us, fault);
+		run_until(conn, "SET transaction_timeout = 0", until_us, fault);
 }
 
 static void
@@ -150,34 +219,38 @@ ignore_notice(void *self, const char *message)
 	(void) message;
 }
 
-/* `name` may be NULL. */
+/* Of `login`, only the key and the flags count. */
 static PGconn *
-begin_connection(const char *conninfo, const char *name, const char *value)
+begin_connection(const char *conninfo, const HaPgTarget *login)
 {
-	const char *const names[] = {"dbname", "options", name, NULL};
-	const char *const values[] = {conninfo, OPTIONS, value, NULL};
-	PGconn *conn = PQconnectStartParams(names, values, 1);
+	char password[HA_LOGIN_PASSWORD_SIZE] = "";
+	const char *const names[] = {"dbname", "options", "password", "replication", NULL};
+	const char *const values[] = {conninfo, login->untracked ? OPTIONS " -c pg_stat_statements.track=none" : OPTIONS,
+								  password, login->replication ? "true" : "", NULL};
+	PGconn *conn = NULL;
 
+	if (login->key == NULL || ha_login_password(login->key, password))
+		conn = PQconnectStartParams(names, values, 1);
+	ha_mac_wipe(password, sizeof(password));
 	PQsetNoticeProcessor(conn, ignore_notice, NULL);
 	return conn;
 }
 
 /* Without blocking, libpq never gives up on a silent host. So each host of a list gets its share of the time. */
-PGconn *
-ha_pgconn_open(const char *conninfo, const char *password, HaUs limit_us, HaFault *fault)
+static PGconn *
+connect_to_any(const HaPgTarget *target, HaUs until_us, HaFault *fault)
 {
-	HaUs until_us = ha_clock_now().mono_us + limit_us;
-	char rest[CONNINFO_SIZE];
-	char text[1] = "";
+	const char *conninfo = target->conninfo;
+	char rest[HA_PGCONN_CONNINFO_SIZE];
 
 	for (;;)
 	{
-		PGconn *conn = begin_connection(conninfo, password != NULL ? "password" : NULL, password);
+		PGconn *conn = begin_connection(conninfo, target);
 		int more = ha_pgconn_later_hosts(conn, rest, sizeof(rest));
 		HaUs now_us = ha_clock_now().mono_us;
 		HaUs share_until_us = now_us + (until_us - now_us) / (more + 1);
 
-		if (connect_until(conn, share_until_us, fault) && settle(conn, text, sizeof(text), until_us, fault))
+		if (connect_until(conn, share_until_us, fault) && (target->replication || settle(conn, until_us, fault)))
 			return conn;
 		PQfinish(conn);
 		if (more == 0 || ha_clock_now().mono_us < share_until_us)
@@ -186,32 +259,42 @@ ha_pgconn_open(const char *conninfo, const char *password, HaUs limit_us, HaFaul
 	}
 }
 
-PGconn *
-ha_pgconn_open_untracked(const char *conninfo, HaUs limit_us, HaFault *fault)
+static PGconn *
+log_in(HaPgTarget *target, HaUs until_us, HaFault *fault)
 {
-	HaUs until_us = ha_clock_now().mono_us + limit_us;
-	PGconn *conn = begin_connection(conninfo, "options", OPTIONS " -c pg_stat_statements.track=none");
-	char text[1] = "";
+	PGconn *conn;
 
-	if (connect_until(conn, until_us, fault) && settle(conn, text, sizeof(text), until_us, fault))
-		return conn;
-	PQfinish(conn);
-	if (!ha_fault_has_sqlstate(fault, HA_SQLSTATE_INSUFFICIENT_PRIVILEGE))
+	if (target->conninfo[0] == '\0')
+	{
+		if (target->fault.text[0] != '\0')
+			*fault = target->fault;
 		return NULL;
-	return ha_pgconn_open(conninfo, NULL, limit_us, fault);
+	}
+	conn = connect_to_any(target, until_us, fault);
+	if (conn == NULL && target->untracked && ha_fault_has_sqlstate(fault, HA_SQLSTATE_INSUFFICIENT_PRIVILEGE))
+	{
+		target->untracked = false;
+		conn = connect_to_any(target, until_us, fault);
+	}
+	if (conn == NULL && target->login_hint != NULL)
+		snprintf(fault->hint, sizeof(fault->hint), "%s", target->login_hint);
+	return conn;
+}
+
+PGconn *
+ha_pgconn_open(HaPgTarget target, HaFault *fault)
+{
+	PGconn *conn = log_in(&target, ha_clock_now().mono_us + target.limit_us, fault);
+
+	if (conn == NULL && target.explain != NULL)
+		target.explain(target.member, fault);
+	return conn;
 }
 
 void
 ha_pgconn_tell_notices(PGconn *conn, HaTeller teller)
 {
 	PQsetNoticeProcessor(conn, teller.tell, teller.self);
-}
-
-bool
-ha_pgconn_ask_on(PGconn *conn, const char *sql, char *text, size_t size, HaUs limit_us, HaFault *fault)
-{
-	text[0] = '\0';
-	return conn != NULL && ask_until(conn, sql, text, size, ha_clock_now().mono_us + limit_us, fault);
 }
 
 void
@@ -231,73 +314,82 @@ ha_pgconn_ping(const char *address, unsigned port, const char *role)
 	return PQpingParams(names, values, 0) == PQPING_OK;
 }
 
-bool
-ha_pgconn_ask(const char *conninfo, const char *password, const char *sql, char *text, size_t size, HaUs limit_us,
-			  HaFault *fault)
+HaSqlNumber
+ha_pgconn_number(int64_t number)
 {
-	HaUs until_us = ha_clock_now().mono_us + limit_us;
-	PGconn *kept = ha_pgconn_pool_take(conninfo);
-	PGconn *conn = kept != NULL ? kept : ha_pgconn_open(conninfo, password, limit_us, fault);
-	bool ok = ha_pgconn_ask_on(conn, sql, text, size, until_us - ha_clock_now().mono_us, fault);
+	HaSqlNumber digits;
 
-	ha_pgconn_pool_release(conninfo, conn);
+	snprintf(digits.text, sizeof(digits.text), "%" PRId64, number);
+	return digits;
+}
+
+HaSql
+ha_pgconn_binary(HaSql sql, int number, size_t bytes)
+{
+	sql.binary_bytes[number - 1] = (int) bytes;
+	return sql;
+}
+
+HaPgTarget
+ha_pgconn_target(const char *conninfo, HaUs limit_us)
+{
+	HaPgTarget target = {.limit_us = limit_us};
+
+	if (strlen(conninfo) < sizeof(target.conninfo))
+		memcpy(target.conninfo, conninfo, strlen(conninfo));
+	else
+		ha_fault(&target.fault, NULL, "the connection string is too long");
+	return target;
+}
+
+HaPgTarget
+ha_pgconn_session(PGconn *session, HaUs limit_us)
+{
+	return (HaPgTarget){.limit_us = limit_us, .session = session};
+}
+
+PGresult *
+ha_pgconn_query(HaPgTarget target, HaSql sql, HaFault *fault)
+{
+	HaUs until_us = ha_clock_now().mono_us + target.limit_us;
+	bool pooled = target.session == NULL && !target.replication;
+	PGconn *conn = pooled ? ha_pgconn_pool_take(target.conninfo) : target.session;
+	PGresult *result;
+
+	conn = conn != NULL ? conn : log_in(&target, until_us, fault);
+	result = conn != NULL ? query_until(conn, &sql, until_us, fault) : NULL;
+	if (pooled)
+		ha_pgconn_pool_release(target.conninfo, conn);
+	else if (target.session == NULL)
+		PQfinish(conn);
+	if (result == NULL && target.explain != NULL)
+		target.explain(target.member, fault);
+	return result;
+}
+
+bool
+ha_pgconn_value(HaPgTarget target, HaSql sql, char *text, size_t size, HaFault *fault)
+{
+	PGresult *result = ha_pgconn_query(target, sql, fault);
+	const char *value = ha_pgconn_text(result, 0, 0);
+	bool ok = result != NULL && (text == NULL || strlen(value) < size || ha_fault(fault, NULL, TOO_LONG));
+
+	if (text != NULL)
+		snprintf(text, size, "%s", ok ? value : "");
+	PQclear(result);
 	return ok;
 }
 
-static bool
-send_until(PGconn *conn, const char *sql, const HaPgParameters *parameters, HaUs until_us, HaFault *fault)
+const char *
+ha_pgconn_text(const PGresult *result, int row, int column)
 {
-	static const int binary[] = {1, 1, 1};
-	int left = -1;
-
-	if (PQsetnonblocking(conn, 1) == 0 &&
-		PQsendQueryParams(conn, sql, parameters->count, NULL, parameters->value, parameters->bytes, binary, 0) == 1)
-	{
-		while ((left = PQflush(conn)) == 1)
-		{
-			if (!wait_for(conn, POLLOUT, until_us, fault))
-				return false;
-		}
-	}
-	return left == 0 || ha_pgconn_fault(conn, "a query failed", fault);
+	return row < PQntuples(result) && column < PQnfields(result) ? PQgetvalue(result, row, column) : "";
 }
 
 bool
-ha_pgconn_ask_on_with(PGconn *conn, const char *sql, const HaPgParameters *parameters, char *text, size_t size,
-					  HaUs limit_us, HaFault *fault)
+ha_pgconn_is_true(const PGresult *result, int row, int column)
 {
-	HaUs until_us = ha_clock_now().mono_us + limit_us;
-
-	text[0] = '\0';
-	return send_until(conn, sql, parameters, until_us, fault) && await_rows(conn, text, size, until_us, fault);
-}
-
-bool
-ha_pgconn_ask_with(const char *conninfo, const char *sql, const HaPgParameters *parameters, char *text, size_t size,
-				   HaUs limit_us, HaFault *fault)
-{
-	HaUs until_us = ha_clock_now().mono_us + limit_us;
-	PGconn *conn = begin_connection(conninfo, NULL, NULL);
-	bool ok;
-
-	text[0] = '\0';
-	ok = connect_until(conn, until_us, fault) && settle(conn, text, size, until_us, fault) &&
-		ha_pgconn_ask_on_with(conn, sql, parameters, text, size, until_us - ha_clock_now().mono_us, fault);
-	PQfinish(conn);
-	return ok;
-}
-
-bool
-ha_pgconn_command(const char *conninfo, const char *command, char *text, size_t size, HaUs limit_us, HaFault *fault)
-{
-	HaUs until_us = ha_clock_now().mono_us + limit_us;
-	PGconn *conn = begin_connection(conninfo, "replication", "true");
-	bool ok;
-
-	text[0] = '\0';
-	ok = connect_until(conn, until_us, fault) && ask_until(conn, command, text, size, until_us, fault);
-	PQfinish(conn);
-	return ok;
+	return strcmp(ha_pgconn_text(result, row, column), "t") == 0;
 }
 
 static bool
@@ -312,7 +404,7 @@ ha_pgconn_read_wal(const char *conninfo, HaTli tli, HaLsn lsn, uint8_t *bytes, s
 				   HaFault *fault)
 {
 	HaUs until_us = ha_clock_now().mono_us + limit_us;
-	PGconn *conn = begin_connection(conninfo, "replication", "true");
+	PGconn *conn = begin_connection(conninfo, &(HaPgTarget){.replication = true});
 	PGresult *result = NULL;
 	size_t room = *count;
 	char command[96];
@@ -323,8 +415,7 @@ ha_pgconn_read_wal(const char *conninfo, HaTli tli, HaLsn lsn, uint8_t *bytes, s
 			 (unsigned) tli);
 	ok = connect_until(conn, until_us, fault) &&
 		(PQsendQuery(conn, command) == 1 || ha_pgconn_fault(conn, "a query failed", fault));
-	while (ok && PQisBusy(conn))
-		ok = await_input(conn, until_us, fault);
+	ok = ok && await_result(conn, until_us, fault);
 	result = ok ? PQgetResult(conn) : NULL;
 	for (int length = 0; ok && PQresultStatus(result) == PGRES_COPY_BOTH && length >= 0 && *count == 0;)
 	{
@@ -356,11 +447,11 @@ enum
 };
 
 static bool
-watch_send(HaPgWatch *watch, int step, const char *sql, HaUs now_us)
+watch_send(HaPgWatch *watch, int step, const HaSql *sql, HaUs now_us)
 {
 	watch->step = step;
 	watch->asked_us = now_us;
-	return PQsendQuery(watch->conn, sql) == 1 || ha_pgconn_fault(watch->conn, "a query failed", &watch->fault);
+	return send_sql(watch->conn, sql, &watch->fault);
 }
 
 static bool
@@ -376,11 +467,11 @@ watch_connect(HaPgWatch *watch, HaUs now_us)
 			return true;
 		watch->polling = PQconnectPoll(watch->conn);
 	}
-	return watch_send(watch, WATCH_SETTLES, SETTINGS, now_us);
+	return watch_send(watch, WATCH_SETTLES, &HA_SQL(SETTINGS), now_us);
 }
 
 static bool
-watch_read(HaPgWatch *watch, const char *sql, HaUs now_us)
+watch_read(HaPgWatch *watch, const HaSql *sql, HaUs now_us)
 {
 	bool ok = PQconsumeInput(watch->conn) == 1 || ha_pgconn_fault(watch->conn, "a query failed", &watch->fault);
 
@@ -394,9 +485,10 @@ watch_read(HaPgWatch *watch, const char *sql, HaUs now_us)
 			watch->step = WATCH_RESTS;
 		else if (PQresultStatus(result) == PGRES_TUPLES_OK)
 		{
-			watch->answer[0] = '\0';
+			PQclear(watch->answer);
+			watch->answer = result;
 			watch->answer_us = now_us;
-			ok = take_rows(result, watch->answer, sizeof(watch->answer), &watch->fault);
+			continue;
 		}
 		else if (PQresultStatus(result) != PGRES_COMMAND_OK)
 			ok = ha_pgconn_fault(watch->conn, "a query failed", &watch->fault);
@@ -406,7 +498,7 @@ watch_read(HaPgWatch *watch, const char *sql, HaUs now_us)
 }
 
 void
-ha_pgconn_watch(HaPgWatch *watch, const char *conninfo, const char *sql, HaUs every_us, HaUs limit_us)
+ha_pgconn_watch(HaPgWatch *watch, const char *conninfo, HaSql sql, HaUs every_us, HaUs limit_us)
 {
 	HaUs now_us = ha_clock_now().mono_us;
 	bool due = watch->step == WATCH_RESTS && now_us - watch->asked_us >= every_us;
@@ -414,17 +506,17 @@ ha_pgconn_watch(HaPgWatch *watch, const char *conninfo, const char *sql, HaUs ev
 
 	if (watch->conn == NULL && due)
 	{
-		watch->conn = begin_connection(conninfo, NULL, NULL);
+		watch->conn = begin_connection(conninfo, &(HaPgTarget){0});
 		watch->polling = PGRES_POLLING_WRITING;
 		watch->step = WATCH_CONNECTS;
 		watch->asked_us = now_us;
 	}
 	else if (due)
-		ok = watch_send(watch, WATCH_ASKS, sql, now_us);
+		ok = watch_send(watch, WATCH_ASKS, &sql, now_us);
 	if (ok && watch->step == WATCH_CONNECTS)
 		ok = watch_connect(watch, now_us);
 	else if (ok && watch->conn != NULL)
-		ok = watch_read(watch, sql, now_us);
+		ok = watch_read(watch, &sql, now_us);
 	if (ok && watch->step != WATCH_RESTS && now_us - watch->asked_us > limit_us)
 		ok = ha_fault_coded(&watch->fault, HA_FAULT_TIMEOUT, NULL, "the server does not answer in time");
 	if (!ok)
@@ -435,7 +527,9 @@ void
 ha_pgconn_unwatch(HaPgWatch *watch)
 {
 	PQfinish(watch->conn);
+	PQclear(watch->answer);
 	watch->conn = NULL;
+	watch->answer = NULL;
 	watch->step = WATCH_RESTS;
 	watch->answer_us = 0;
 }

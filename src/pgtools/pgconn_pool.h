@@ -1,5 +1,5 @@
 /*
- * pgconn_pool.h: reuses the connections of ha_pgconn_ask() during a series of queries.
+ * pgconn_pool.h: reuses the connections of ha_pgconn_query() during a series of queries.
  *
  * A login with TLS and SCRAM costs far more than a SHOW. Between begin and end, queries with the same conninfo share a
  * session, so none may rely on a new one. Calls may nest. Not for threads or forked children.

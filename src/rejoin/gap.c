@@ -64,31 +64,29 @@ may_restore(const HaLocal *local)
 	return !ha_gap_restore_command(local, command) || command[0] != '\0';
 }
 
-static bool
-ask(const HaMember *leader, const HaKey *key, const char *sql, char *text, size_t size, HaFault *fault)
+static HaPgTarget
+target_of(const HaMember *leader, const HaKey *key)
 {
-	const HaMemberLogin login = {key, leader, "pg_haops rejoin", .limit_us = ASK_LIMIT_US};
-
-	return ha_member_query(&login, sql, text, size, fault);
+	return ha_member_login(&(HaMemberLogin){key, leader, "pg_haops rejoin", .limit_us = ASK_LIMIT_US});
 }
 
 bool
 ha_gap_check(const HaLocal *local, const HaControl *control, HaLsn fork, const HaMember *leader, const HaKey *key,
 			 HaFault *fault)
 {
-	uint64_t per_id = UINT64_C(0x100000000) / control->segment_bytes;
 	uint64_t segment = (fork != 0 ? fork : find_end(local, control)) / control->segment_bytes;
 	uint64_t next = fork != 0 ? segment : segment + 1;
-	char sql[512];
+	char name[2][HA_WALDUMP_NAME_SIZE];
 	char text[64] = "";
 	HaFault why = {.text = ""};
 
 	/* Whatever timeline they are on. The next one will do when the last record ends with its segment. */
-	snprintf(sql, sizeof(sql),
-			 "SELECT pg_catalog.count(*) FROM pg_catalog.pg_ls_waldir() WHERE pg_catalog.substr(name, 9) IN "
-			 "('%08" PRIX64 "%08" PRIX64 "', '%08" PRIX64 "%08" PRIX64 "')",
-			 segment / per_id, segment % per_id, next / per_id, next % per_id);
-	if (!ask(leader, key, sql, text, sizeof(text), &why))
+	ha_waldump_name(0, segment * control->segment_bytes, control->segment_bytes, name[0]);
+	ha_waldump_name(0, next * control->segment_bytes, control->segment_bytes, name[1]);
+	if (!ha_pgconn_value(target_of(leader, key),
+						 HA_SQL("SELECT count(*) FROM pg_ls_waldir() WHERE substr(name, 9) IN ($1, $2)", name[0] + 8,
+								name[1] + 8),
+						 text, sizeof(text), &why))
 		return fork == 0 || ha_fault(fault, why.hint, "%s", why.text);
 	return strcmp(text, "0") != 0 || (fork == 0 && may_restore(local)) ||
 		ha_fault_lasting(fault, NULL, "the leader %s no longer has the WAL that this member needs", leader->name);
@@ -166,7 +164,6 @@ ha_gap_check_foreign(const HaLocal *local, const HaControl *control, const HaSta
 	char name[sizeof("pg_wal/") + HA_WALDUMP_NAME_SIZE] = "pg_wal/";
 	char own[HEADER_HEX_SIZE];
 	char theirs[HEADER_HEX_SIZE];
-	char sql[512];
 
 	while (known.count > 1 && ha_history_last(&known)->tli > ha_pgdata_control_tli(control))
 		known.count--;
@@ -176,11 +173,11 @@ ha_gap_check_foreign(const HaLocal *local, const HaControl *control, const HaSta
 	ha_waldump_name(entry != NULL ? entry->tli : control->tli, last, control->segment_bytes, name + strlen(name));
 	if (!read_header(local->data, name, control->segment_bytes, last, own))
 		return ha_fault(fault, NULL, "\"%s/%s\" can't be read: %s", local->data, name, strerror(errno));
-	snprintf(sql, sizeof(sql),
-			 "SELECT COALESCE(pg_catalog.encode(pg_catalog.pg_read_binary_file('%s', %" PRIu64
-			 ", %zu, true), 'hex'), '')",
-			 name, last % control->segment_bytes, strlen(own) / 2);
-	if (!ask(ha_config_member(&leader->config, leader->id), key, sql, theirs, sizeof(theirs), fault))
+	if (!ha_pgconn_value(target_of(ha_config_member(&leader->config, leader->id), key),
+						 HA_SQL("SELECT encode(pg_read_binary_file($1, $2, $3, true), 'hex')", name,
+								ha_pgconn_number((int64_t) (last % control->segment_bytes)).text,
+								ha_pgconn_number((int64_t) strlen(own) / 2).text),
+						 theirs, sizeof(theirs), fault))
 		return false;
 	return strcmp(own, theirs) == 0 || (theirs[0] == '\0' && last < leader->pg.flush_lsn) ||
 		ha_fault(fault, "join with an empty directory to copy the leader",

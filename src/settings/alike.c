@@ -21,7 +21,6 @@
 #define GUARDS_SQL \
 	"SELECT name FROM pg_settings WHERE name ~ '^pg_haops[.]web_(password_file|cert_file|parts)$'" \
 	" AND setting <> boot_val"
-#define CHANNELS_BYTES ((size_t) 1024 * 1024)
 #define CHANNELS_READ_US (7000 * HA_US_PER_MS) /* the leader reads its directory every five seconds */
 #define CHANNEL_FILES \
 	" FROM pg_ls_dir('" HA_LOCAL_STATE "/channels', true, false) f WHERE f ~ '^[a-z0-9_-]{1,31}[.]conf$'"
@@ -30,11 +29,10 @@
 #define CHANNELS_SQL \
 	"SELECT f, encode(pg_read_binary_file('" HA_LOCAL_STATE "/channels/' || f), 'hex')" CHANNEL_FILES " AND " IS_USED
 
-static bool
-ask(const HaAlike *alike, const char *sql, char *text, size_t size, HaFault *fault)
+static HaPgTarget
+leader_target(const HaAlike *alike)
 {
-	return ha_bring_ask(alike->key, ha_config_member(&alike->leader->config, alike->leader->id), sql, text, size,
-						fault);
+	return ha_member_target(alike->key, ha_config_member(&alike->leader->config, alike->leader->id));
 }
 
 static void
@@ -77,22 +75,21 @@ own_host(const HaAlike *alike, const char *host)
 static bool
 find_lacking_guard(const HaAlike *alike, const HaSettingsWishes *wishes, HaPath *lacking, HaFault *fault)
 {
-	char names[256];
-	char *rest = names;
+	PGresult *names = ha_pgconn_query(leader_target(alike), HA_SQL(GUARDS_SQL), fault);
+	bool ok = names != NULL;
 
 	*lacking = (HaPath){""};
-	if (!ask(alike, GUARDS_SQL, names, sizeof(names), fault))
-		return false;
-	for (const char *name; lacking->text[0] == '\0' && (name = strsep(&rest, "\n")) != NULL && name[0] != '\0';)
+	for (int row = 0; ok && lacking->text[0] == '\0' && row < PQntuples(names); row++)
 	{
+		const char *name = ha_pgconn_text(names, row, 0);
 		char own[HA_PGDATA_VALUE_SIZE];
 
-		if (!ha_local_setting_if_known(alike->local, name, own, fault))
-			return false;
-		if (own[0] == '\0' && wish_for(wishes, name) == NULL)
+		ok = ha_local_setting_if_known(alike->local, name, own, fault);
+		if (ok && own[0] == '\0' && wish_for(wishes, name) == NULL)
 			*lacking = ha_path("%s", name);
 	}
-	return true;
+	PQclear(names);
+	return ok;
 }
 
 bool
@@ -108,7 +105,7 @@ ha_alike_web(const HaAlike *alike, HaSettingsWishes *wishes, HaFault *fault)
 
 	if (wishes->web[0] != '\0' || wish_for(wishes, WEB_ADDRESS) != NULL)
 		return true;
-	if (!ask(alike, "SHOW " WEB_ADDRESS, leaders, sizeof(leaders), fault))
+	if (!ha_pgconn_value(leader_target(alike), HA_SQL("SHOW " WEB_ADDRESS), leaders, sizeof(leaders), fault))
 		return false;
 	if (!ha_address_split(leaders, host, &port))
 		return true;
@@ -137,21 +134,20 @@ ha_alike_web(const HaAlike *alike, HaSettingsWishes *wishes, HaFault *fault)
 
 /* ---- Channels ---- */
 
-/* `line` is "NAME<tab>HEX", and is overwritten. */
+/* `hex` is the file's content, and is overwritten. */
 static bool
-write_channel(const HaAlike *alike, char *line, HaFault *fault)
+write_channel(const HaAlike *alike, const char *name, char *hex, HaFault *fault)
 {
 	HaPath folder = ha_path("%s/channels", alike->local->state);
-	const char *name = strsep(&line, "\t");
 	HaPath path = ha_path("%s/%s", folder.text, name);
 	size_t count = 0;
 
-	if (line == NULL || strchr(name, '/') != NULL || ha_files_exists(path.text))
+	if (strchr(name, '/') != NULL || ha_files_exists(path.text))
 		return true;
-	for (unsigned char byte; sscanf(line + 2 * count, "%2hhx", &byte) == 1;)
-		line[count++] = (char) byte;
+	for (unsigned char byte; sscanf(hex + 2 * count, "%2hhx", &byte) == 1;)
+		hex[count++] = (char) byte;
 	if (!(ha_files_is_directory(folder.text) || ha_files_make_directory(folder.text, 0700)) ||
-		!ha_files_write(path.text, line, count, 0600))
+		!ha_files_write(path.text, hex, count, 0600))
 		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
 	tell(alike, ha_path("as on the leader: the channel of alerts %s", name));
 	return true;
@@ -164,7 +160,8 @@ await_channels(const HaAlike *alike)
 	HaUs until_us = ha_clock_now().mono_us + CHANNELS_READ_US;
 	char unused[256];
 
-	while (ask(alike, UNUSED_SQL, unused, sizeof(unused), &(HaFault){0}) && unused[0] != '\0')
+	while (ha_pgconn_value(leader_target(alike), HA_SQL(UNUSED_SQL), unused, sizeof(unused), &(HaFault){0}) &&
+		   unused[0] != '\0')
 	{
 		if (ha_clock_now().mono_us < until_us && ha_process_pause(500 * HA_US_PER_MS))
 			continue;
@@ -176,24 +173,24 @@ await_channels(const HaAlike *alike)
 bool
 ha_alike_channels(const HaAlike *alike, HaFault *fault)
 {
-	static char text[CHANNELS_BYTES];
 	char names[512];
-	char *rest = text;
+	PGresult *files;
 	bool ok;
 
 	await_channels(alike);
-	ok = ask(alike, "SHOW pg_haops.shown_channels", names, sizeof(names), fault);
+	ok = ha_pgconn_value(leader_target(alike), HA_SQL("SHOW pg_haops.shown_channels"), names, sizeof(names), fault);
 	if (!ok || names[0] == '\0')
 		return ok;
-	if (!ask(alike, CHANNELS_SQL, text, sizeof(text), &(HaFault){0}) || text[0] == '\0')
-	{
+	files = ha_pgconn_query(leader_target(alike), HA_SQL(CHANNELS_SQL), &(HaFault){0});
+	if (PQntuples(files) == 0)
 		tell(alike,
 			 ha_path("NOT copied: the leader's channels of alerts; this member needs them, see pg_haops channel copy"));
-		return true;
+	for (int row = 0; row < PQntuples(files) && PQnfields(files) == 2; row++)
+	{
+		ok = ok && write_channel(alike, PQgetvalue(files, row, 0), PQgetvalue(files, row, 1), fault);
+		ha_mac_wipe(PQgetvalue(files, row, 1), (size_t) PQgetlength(files, row, 1));
 	}
-	while (ok && rest != NULL)
-		ok = write_channel(alike, strsep(&rest, "\n"), fault);
-	ha_mac_wipe(text, sizeof(text));
+	PQclear(files);
 	return ok;
 }
 

@@ -20,7 +20,6 @@
 #include "pgtools/pure/ledger.h"
 
 #define TEXT_BYTES ((size_t) 4 * 1024 * 1024)
-#define ASK_US (10 * 1000 * HA_US_PER_MS)
 #define KEPT ".before-join"
 #define OUR_ROLES " " HA_LOGIN_ROLE "," HA_LOGIN_ROLE_2 "," HA_LOGIN_BACKUP " "
 
@@ -35,23 +34,6 @@ static struct
 } done[HA_SHOWN_COUNT];
 
 /* ---- Reading ---- */
-
-struct pg_conn *
-ha_bring_open(const HaKey *key, const HaMember *member, HaFault *fault)
-{
-	const HaMemberLogin login = {key, member, "pg_haops", .limit_us = ASK_US};
-
-	return ha_member_connect(&login, fault);
-}
-
-bool
-ha_bring_ask(const HaKey *key, const HaMember *member, const char *sql, char *text, size_t size, HaFault *fault)
-{
-	const HaMemberLogin login = {key, member, "pg_haops", .limit_us = ASK_US};
-
-	return ha_member_query(&login, sql, text, size, fault) ||
-		ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", member->name, member->sql_host);
-}
 
 /* Leaves the lines that count: not the first one, no comments, and not the rules of our own block. */
 static void
@@ -83,21 +65,23 @@ read_shown(const HaKey *key, const HaMember *member, bool altered, HaShown *show
 	*shown = (HaShown){0};
 	for (int file = 0; file < HA_SHOWN_COUNT; file++)
 	{
-		HaPath sql = ha_path("SELECT current_setting('pg_haops.shown_%s')",
-							 altered && file == HA_SHOWN_SETTINGS ? "all" : setting[file]);
+		HaSql sql = HA_SQL("SELECT current_setting('pg_haops.shown_' || $1)",
+						   altered && file == HA_SHOWN_SETTINGS ? "all" : setting[file]);
 
 		shown->text[file] = malloc(TEXT_BYTES);
 		if (shown->text[file] == NULL)
 			return ha_fault(fault, NULL, "out of memory");
-		if (!ha_bring_ask(key, member, sql.text, shown->text[file], TEXT_BYTES, fault))
+		if (!ha_pgconn_value(ha_member_target(key, member), sql, shown->text[file], TEXT_BYTES, fault))
 			return false;
 		if (strncmp(shown->text[file], "ok", 2) != 0)
 			return ha_fault_coded(fault, HA_FAULT_INVALID_CONFIGURATION, "its log names the line after a reload",
 								  "%s of %s has an error", ha_shown_names[file], member->name);
 		tidy(shown, file);
 	}
-	return ha_bring_ask(key, member, "SHOW pg_haops.shown_places", shown->places, sizeof(shown->places), fault) &&
-		ha_bring_ask(key, member, "SHOW pg_haops.shown_issuer", shown->issuer, sizeof(shown->issuer), fault);
+	return ha_pgconn_value(ha_member_target(key, member), HA_SQL("SHOW pg_haops.shown_places"), shown->places,
+						   sizeof(shown->places), fault) &&
+		ha_pgconn_value(ha_member_target(key, member), HA_SQL("SHOW pg_haops.shown_issuer"), shown->issuer,
+						sizeof(shown->issuer), fault);
 }
 
 bool
@@ -415,9 +399,8 @@ ha_bring_undo(const char *directory)
 bool
 ha_bring_checkpoint(const HaKey *key, const HaMember *member, HaUs limit_us, HaFault *fault)
 {
-	struct pg_conn *conn = ha_bring_open(key, member, fault);
-	char answer[16];
-	bool ok = ha_pgconn_ask_on(conn, "CHECKPOINT; SELECT 1", answer, sizeof(answer), limit_us, fault);
+	struct pg_conn *conn = ha_pgconn_open(ha_member_target(key, member), fault);
+	bool ok = ha_pgconn_value(ha_pgconn_session(conn, limit_us), HA_SQL("CHECKPOINT"), NULL, 0, fault);
 
 	ha_pgconn_close(conn);
 	return ok;

@@ -8,6 +8,7 @@
 #define HA_SETTINGS_BRING_H
 
 #include "member/local.h"
+#include "pgtools/member_query.h"
 #include "pgtools/pure/ledger.h"
 
 typedef enum HaShownFile
@@ -40,11 +41,6 @@ extern const char *const ha_shown_names[HA_SHOWN_COUNT];
 	" WHEN 'override' THEN CASE WHEN name ~ '^max_' THEN setting::numeric <" \
 	" substring(lower(current_setting('pg_haops.shown_all')), '^.*\\n' || name || ' = .(\\d+)')::numeric END" \
 	" ELSE true END"
-
-/* Asks its PostgreSQL, by the members' role; or opens such a session (pgtools/pgconn.h). */
-extern struct pg_conn *ha_bring_open(const HaKey *key, const HaMember *member, HaFault *fault);
-extern bool
-ha_bring_ask(const HaKey *key, const HaMember *member, const char *sql, char *text, size_t size, HaFault *fault);
 
 /* `altered`: with the cluster's settings, and what ALTER SYSTEM has set. To be freed, after a fault too. */
 extern bool ha_bring_read(const HaKey *key, const HaMember *member, bool altered, HaShown *shown, HaFault *fault);

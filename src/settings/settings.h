@@ -152,7 +152,7 @@ extern bool ha_settings_valid(const char *setting, HaFault *fault);
 #define HA_SETTINGS_NO_MONITOR "pg_haops.monitor = 'off'"
 #define HA_SETTINGS_NO_SUBSCRIBER "max_logical_replication_workers = '0'" /* it would take the cluster's changes */
 
-/* Does a server archive, and may it subscribe? "t\tf" and so on. */
+/* Does a server archive, and may it subscribe? */
 #define HA_SETTINGS_DOES_SQL \
 	"SELECT current_setting('archive_mode') <> 'off', current_setting('max_logical_replication_workers') <> '0'"
 

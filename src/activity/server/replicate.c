@@ -21,6 +21,9 @@
 #define RECORD_HEAD "pg_haops activity 1" /* then the origin with a zero byte, and blocks */
 #define EXPORT_BYTES (2 * 1024 * 1024)
 #define FETCH_LIMIT_MS 2000
+#define EXPORT_SQL \
+	"SELECT encode(string_agg(haops_internal.history_export(kind::int - 1, after_ms), '' ORDER BY kind), 'hex')" \
+	" FROM unnest($1::bigint[]) WITH ORDINALITY AS received (after_ms, kind)"
 
 PG_FUNCTION_INFO_V1(ha_api_history_export);
 
@@ -140,18 +143,16 @@ received_until_ms(const char *origin, HaActivityKind kind)
 static void
 fetch_from(const HaMember *member, const char *database)
 {
-	StringInfoData query;
+	StringInfoData until;
 	HaFault fault;
 	char *answer;
 	size_t size;
 
-	initStringInfo(&query);
-	appendStringInfoString(&query, "SELECT encode(''");
+	initStringInfo(&until);
 	for (HaActivityKind kind = 0; kind < HA_ACTIVITY_KINDS; kind++)
-		appendStringInfo(&query, " || haops_internal.history_export(%d, " INT64_FORMAT ")", (int) kind,
-						 received_until_ms(member->name, kind));
-	appendStringInfoString(&query, ", 'hex')");
-	answer = ha_monitor_ask(member, database, query.data, FETCH_LIMIT_MS, &fault);
+		appendStringInfo(&until, "%s" INT64_FORMAT, kind > 0 ? "," : "{", received_until_ms(member->name, kind));
+	appendStringInfoChar(&until, '}');
+	answer = ha_monitor_ask(member, database, HA_SQL(EXPORT_SQL, until.data), FETCH_LIMIT_MS, &fault);
 	if (answer == NULL)
 		return;
 	size = hex_decode(answer, strspn(answer, "0123456789abcdef") / 2 * 2, answer);

@@ -166,7 +166,7 @@ ask(List *rules, const HaMember *member, bool reached, const char *database)
 	List *results;
 
 	if (reached)
-		answer = ha_monitor_ask(member, database, ASK, ASK_LIMIT_MS, &why);
+		answer = ha_monitor_ask(member, database, HA_SQL(ASK), ASK_LIMIT_MS, &why);
 	if (answer == NULL)
 		seen_us[member->id] = 0; /* all are unknown now, so its last results will be news again */
 	results = expected_of(rules, node, false, answer != NULL ? NOT_YET : pnstrdup(why.text, WHY_SIZE - 1));

@@ -17,6 +17,7 @@
 #include "runtime/server/words.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
+#include "utils/varlena.h"
 
 #define QUERY_LIMIT_MS 5000
 #define START_MS 5000
@@ -28,7 +29,7 @@ static const char now_query[] = "SELECT s.id, ARRAY(SELECT m.key FROM jsonb_each
 								" ARRAY(SELECT coalesce(m.value, '') FROM jsonb_each_text(s.matchers) m ORDER BY m.key)"
 								" FROM haops.silences s WHERE s.active";
 
-/* A line for each, the nearest first. */
+/* The answer is one list of quoted words, with five for each silence, the nearest first. */
 static const char *
 events_query(void)
 {
@@ -37,14 +38,14 @@ events_query(void)
 	if (query != NULL)
 		return query;
 	query = psprintf(
-		"SELECT string_agg(line, E'\\n') FROM (SELECT concat_ws(E'\\t',"
+		"SELECT string_agg(line, ',') FROM (SELECT format('%%s,%%s,%%I,%%I,%%I',"
 		" (extract(epoch FROM s.starts_at) * 1e6)::bigint,"
 		" (extract(epoch FROM least(s.ends_at, now() + '1 year')) * 1e6)::bigint, coalesce(s.matchers ->> 'rule', '*'),"
 		" coalesce(s.matchers ->> 'node', '*'), coalesce(s.matchers ->> 'severity', '*')) AS line"
 		" FROM haops.silences s WHERE s.matchers - '{rule,node,severity}'::text[] = '{}'"
 		" AND EXISTS (SELECT FROM (SELECT haops_internal.silence_names('rule') UNION ALL"
 		" SELECT '%s') e (name) WHERE haops_internal.silence_fits(coalesce(s.matchers ->> 'rule', '*'), e.name))"
-		" AND s.matchers::text !~ '\\\\[nt]|[^\"]{64}' AND s.starts_at < now() + '1 day'"
+		" AND s.matchers::text !~ '[^\"]{64}' AND s.starts_at < now() + '1 day'"
 		" ORDER BY greatest(s.starts_at - now(), now() - least(s.ends_at, now()))"
 		" LIMIT " CppAsString2(HA_OUTBOX_SILENCES_MAX) ") l",
 		ha_rule_with(HA_RULE_MEMBER_DOWN));
@@ -121,7 +122,7 @@ lines_of_leader(const HaStatus *status)
 	if (!current && leader != NULL && member != NULL && now_us - asked_us >= ASK_US)
 	{
 		asked_us = now_us;
-		answer = ha_monitor_ask(member, ha_guc_database, events_query(), ASK_LIMIT_MS, &ignored);
+		answer = ha_monitor_ask(member, ha_guc_database, HA_SQL(events_query()), ASK_LIMIT_MS, &ignored);
 	}
 	if (lines != NULL && (current || answer != NULL))
 		pfree(lines);
@@ -148,21 +149,20 @@ ha_silences_publish(const HaStatus *status)
 	bool old = given == NULL && (status->pg.blocks & (HA_BLOCK_APPLY_DELAY | HA_BLOCK_PAUSED_REPLAY)) != 0 &&
 		status->pg.replay_lsn < status->position.lsn;
 	int64 known_us = old ? ha_clock_wall_us() : PG_INT64_MAX;
+	List *fields;
 
 	/* Just after its start it may learn of old events before it has heard who leads. */
 	if (RecoveryInProgress() && ha_status_summary(status, status->leader) == NULL &&
 		!TimestampDifferenceExceeds(MyStartTimestamp, GetCurrentTimestamp(), START_MS))
 		return;
-	for (; rest != NULL && all->count < HA_OUTBOX_SILENCES_MAX; all->count++)
+	if (rest == NULL || !SplitGUCList(rest, ',', &fields))
+		fields = NIL;
+	for (int at = 0; at + 5 <= list_length(fields) && all->count < HA_OUTBOX_SILENCES_MAX; at += 5, all->count++)
 	{
-		char *field[5];
-
-		for (size_t i = 0; i < lengthof(field); i++)
-			field[i] = rest != NULL ? strsep(&rest, "\t\n") : "";
-		all->silence[all->count].starts_us = strtoi64(field[0], NULL, 10);
-		all->silence[all->count].ends_us = Min(strtoi64(field[1], NULL, 10), known_us);
+		all->silence[all->count].starts_us = strtoi64(list_nth(fields, at), NULL, 10);
+		all->silence[all->count].ends_us = Min(strtoi64(list_nth(fields, at + 1), NULL, 10), known_us);
 		for (int i = 0; i < 3; i++)
-			strlcpy(all->silence[all->count].pattern[i], field[2 + i], HA_NOTIFICATION_NAME_SIZE);
+			strlcpy(all->silence[all->count].pattern[i], list_nth(fields, at + 2 + i), HA_NOTIFICATION_NAME_SIZE);
 	}
 	ha_box_write(&ha_notify_shmem->silences_box, ha_notify_shmem->silences, all, sizeof(*all));
 	pfree(all);

@@ -116,29 +116,30 @@ find_key(HaBackupServer *server, HaFault *fault)
 static bool
 identify(HaBackupServer *server, HaBackupMember join, HaFault *fault)
 {
+	static const char sql[] = "SELECT " HA_BACKUP_IDENTITY_SQL ", current_setting('server_version_num')::int / 10000,"
+							  " pg_size_bytes(current_setting('wal_segment_size')),"
+							  " regexp_replace(current_setting('cluster_name'), '[^a-zA-Z0-9_-]', '_', 'g')"
+							  " FROM pg_control_system()";
 	HaRepository *repository = &server->repository;
-	char *rest;
+	PGresult *result;
 
 	if (join.port == 0)
 		return ha_fault(fault, "name a member with --join", "\"%s\" is new", repository->directory);
-	rest = ha_backup_ask(server, join, HA_LOGIN_DATABASE, fault,
-						 "SELECT " HA_BACKUP_IDENTITY_SQL ", current_setting('server_version_num')::int / 10000,"
-						 " pg_size_bytes(current_setting('wal_segment_size')),"
-						 " regexp_replace(current_setting('cluster_name'), '[^a-zA-Z0-9_-]', '_', 'g')"
-						 " FROM pg_control_system()");
-	if (rest == NULL)
+	result = ha_pgconn_query(ha_backup_target(server, join, HA_LOGIN_DATABASE), HA_SQL(sql), fault);
+	if (result == NULL)
 	{
 		snprintf(fault->hint, sizeof(fault->hint),
 				 "--join is the address of a member's PostgreSQL, whose pg_hba.conf "
 				 "must let " HA_LOGIN_BACKUP " in from here; the key must be of the cluster's present one");
 		return false;
 	}
-	repository->system_id = (uint64_t) strtoll(ha_backup_next(&rest), NULL, 10);
-	snprintf(repository->cluster_id, sizeof(repository->cluster_id), "%s", ha_backup_next(&rest));
+	repository->system_id = (uint64_t) strtoll(ha_pgconn_text(result, 0, 0), NULL, 10);
+	snprintf(repository->cluster_id, sizeof(repository->cluster_id), "%s", ha_pgconn_text(result, 0, 1));
 	repository->cluster_id[strspn(repository->cluster_id, "0123456789abcdef")] = '\0';
-	repository->major = atoi(ha_backup_next(&rest));
-	repository->segment_bytes = (uint32_t) atoi(ha_backup_next(&rest));
-	snprintf(repository->name, sizeof(repository->name), "%s", ha_backup_next(&rest));
+	repository->major = atoi(ha_pgconn_text(result, 0, 2));
+	repository->segment_bytes = (uint32_t) atoi(ha_pgconn_text(result, 0, 3));
+	snprintf(repository->name, sizeof(repository->name), "%s", ha_pgconn_text(result, 0, 4));
+	PQclear(result);
 	return (repository->segment_bytes >= 1 << 20 &&
 			(repository->segment_bytes & (repository->segment_bytes - 1)) == 0) ||
 		ha_fault(fault, NULL, "the server's answer is not understood");
@@ -158,6 +159,9 @@ is_same_repository(const char *reported, const char *own)
 static bool
 is_the_only_one(const HaBackupServer *server, HaFault *fault)
 {
+	static const char sql[] = "SELECT repository FROM haops.backup_server WHERE last_seen > now() - interval '1 min'"
+							  " AND (pg_is_in_recovery() OR NOT EXISTS (SELECT FROM pg_replication_slots"
+							  " WHERE slot_name = '" HA_LOGIN_BACKUP "' AND NOT active))";
 	char host[256] = "";
 
 	gethostname(host, sizeof(host) - 1);
@@ -165,13 +169,10 @@ is_the_only_one(const HaBackupServer *server, HaFault *fault)
 	{
 		HaPath own = ha_path("%s:%s", host, server->repository.directory);
 		HaFault ignored;
-		char *other =
-			ha_backup_ask(server, server->board->member[i], NULL, &ignored,
-						  "SELECT repository FROM haops.backup_server WHERE last_seen > now() - interval '1 min'"
-						  " AND (pg_is_in_recovery() OR NOT EXISTS (SELECT FROM pg_replication_slots"
-						  " WHERE slot_name = '" HA_LOGIN_BACKUP "' AND NOT active))");
+		char other[2 * PATH_MAX];
 
-		if (other != NULL)
+		if (ha_pgconn_value(ha_backup_target(server, server->board->member[i], NULL), HA_SQL(sql), other, sizeof(other),
+							&ignored))
 			return other[0] == '\0' || is_same_repository(other, own.text) ||
 				ha_fault(fault, "a cluster has only one backup server: stop the other one, and wait for a minute",
 						 "the backup server in %.300s serves this cluster", other);
@@ -183,18 +184,18 @@ is_the_only_one(const HaBackupServer *server, HaFault *fault)
 static bool
 is_not_lost(const HaBackupServer *server, HaBackupMember join, HaFault *fault)
 {
+	static const char sql[] = "SELECT repository FROM haops.backup_server"
+							  " WHERE EXISTS (SELECT FROM haops.backups WHERE state IN ('good', 'proven'))"
+							  " OR reason IS NOT NULL AND NOT EXISTS (TABLE haops.backups)"; /* it went while in use */
 	char host[256] = "";
+	char known[2 * PATH_MAX];
 	HaFault ignored;
 	HaPath own;
-	char *known =
-		ha_backup_ask(server, join, NULL, &ignored,
-					  "SELECT repository FROM haops.backup_server"
-					  " WHERE EXISTS (SELECT FROM haops.backups WHERE state IN ('good', 'proven'))"
-					  " OR reason IS NOT NULL AND NOT EXISTS (TABLE haops.backups)"); /* it went while in use */
 
 	gethostname(host, sizeof(host) - 1);
 	own = ha_path("%s:%s", host, server->repository.directory);
-	return known == NULL || !is_same_repository(known, own.text) ||
+	return !ha_pgconn_value(ha_backup_target(server, join, NULL), HA_SQL(sql), known, sizeof(known), &ignored) ||
+		!is_same_repository(known, own.text) ||
 		ha_fault(fault, "is its disk mounted? If they are gone for good, run SELECT haops.forget_backup_server()",
 				 "\"%s\" is empty, and the cluster knows of backups in it", server->repository.directory);
 }
@@ -286,12 +287,12 @@ ha_backup_remove(const HaBackupOrder *order, HaTeller teller, HaFault *fault)
 		return false;
 	for (int i = 0; i < HA_MEMBERS_MAX; i++)
 	{
-		const char *leads = ha_backup_ask(&server, server.board->member[i], NULL, fault,
-										  "SELECT open FROM haops.fence");
+		HaPgTarget member = ha_backup_target(&server, server.board->member[i], NULL);
+		char leads[8];
 
-		if (leads != NULL && strcmp(leads, "t") == 0)
-			return ha_backup_ask(&server, server.board->member[i], NULL, fault,
-								 "SELECT haops.forget_backup_server()") != NULL;
+		if (ha_pgconn_value(member, HA_SQL("SELECT open FROM haops.fence"), leads, sizeof(leads), fault) &&
+			leads[0] == 't')
+			return ha_pgconn_value(member, HA_SQL("SELECT haops.forget_backup_server()"), NULL, 0, fault);
 	}
 	return ha_fault(fault, "run SELECT haops.forget_backup_server() on it", "the leader can't be reached");
 }

@@ -2,15 +2,12 @@
  * cluster.c: of parts.h, how the backup server asks the cluster, and what it remembers of it.
  */
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "backup/daemon/parts.h"
 #include "peer/address.h"
 #include "pgtools/pgconn.h"
-
-#define ANSWER_BYTES_MAX (1 << 20)
 
 HaConninfo
 ha_backup_conninfo(const HaBackupServer *server, HaBackupMember member, const char *database)
@@ -23,54 +20,35 @@ ha_backup_conninfo(const HaBackupServer *server, HaBackupMember member, const ch
 	return conninfo;
 }
 
-char *
-ha_backup_ask(const HaBackupServer *server, HaBackupMember member, const char *database, HaFault *fault,
-			  const char *format, ...)
+HaPgTarget
+ha_backup_target(const HaBackupServer *server, HaBackupMember member, const char *database)
 {
-	static char answer[ANSWER_BYTES_MAX];
-	char sql[4096];
-	va_list args;
-
-	va_start(args, format);
-	vsnprintf(sql, sizeof(sql), format, args);
-	va_end(args);
 	if (member.port == 0)
-		ha_fault(fault, NULL, "no leader is known");
-	else if (ha_pgconn_ask(ha_backup_conninfo(server, member, database).text, NULL, sql, answer, sizeof(answer),
-						   6 * HA_BACKUP_ASK_US, fault))
-		return answer;
-	return NULL;
-}
-
-const char *
-ha_backup_next(char **rest)
-{
-	const char *column = strsep(rest, "\t\n");
-
-	return column != NULL ? column : "";
+		return (HaPgTarget){.fault.text = "no leader is known"};
+	return ha_pgconn_target(ha_backup_conninfo(server, member, database).text, 6 * HA_BACKUP_ASK_US);
 }
 
 HaLsn
-ha_backup_next_lsn(char **rest)
+ha_backup_lsn_of(const char *text)
 {
 	HaLsn lsn = 0;
 
-	return ha_pgdata_lsn(ha_backup_next(rest), &lsn) ? lsn : 0;
+	return ha_pgdata_lsn(text, &lsn) ? lsn : 0;
 }
 
 HaBackupMember
-ha_backup_next_member(char **rest)
+ha_backup_member_of(const char *address)
 {
 	HaBackupMember member = {0};
 
-	return ha_address_split(ha_backup_next(rest), member.host, &member.port) ? member : (HaBackupMember){0};
+	return address != NULL && ha_address_split(address, member.host, &member.port) ? member : (HaBackupMember){0};
 }
 
 bool
-ha_backup_next_is_ours(const HaBackupServer *server, char **rest)
+ha_backup_is_ours(const HaBackupServer *server, const PGresult *result)
 {
-	return (uint64_t) strtoll(ha_backup_next(rest), NULL, 10) == server->repository.system_id &&
-		strcmp(ha_backup_next(rest), server->repository.cluster_id) == 0;
+	return (uint64_t) strtoll(ha_pgconn_text(result, 0, 0), NULL, 10) == server->repository.system_id &&
+		strcmp(ha_pgconn_text(result, 0, 1), server->repository.cluster_id) == 0;
 }
 
 static char addresses[HA_MEMBERS_MAX * (HA_HOST_SIZE + 10)]; /* as this process knows them */
@@ -85,7 +63,7 @@ put_members(HaBackupBoard *board, const char *known)
 	snprintf(addresses, sizeof(addresses), "%s", known);
 	memcpy(copy, addresses, sizeof(copy));
 	for (int i = 0; i < HA_MEMBERS_MAX; i++)
-		board->member[i] = ha_backup_next_member(&rest);
+		board->member[i] = ha_backup_member_of(strsep(&rest, "\n"));
 }
 
 void
@@ -102,36 +80,51 @@ ha_backup_note_cluster(const HaBackupServer *server)
 	json_decref(note);
 }
 
+static bool
+learn_settings(const HaBackupServer *server, HaBackupMember member, HaFault *fault)
+{
+	static const char sql[] = "SELECT " HA_BACKUP_IDENTITY_SQL
+							  ", current_setting('pg_haops.database'), " HA_BACKUP_DIGEST_SQL
+							  ", current_setting('summarize_wal', true)::boolean, current_setting('" HA_LOGIN_FORMATS
+							  "', true)"
+							  " FROM pg_control_system()";
+	HaBackupBoard *board = server->board;
+	PGresult *result = ha_pgconn_query(ha_backup_target(server, member, HA_LOGIN_DATABASE), HA_SQL(sql), fault);
+	bool ok = result != NULL &&
+		(ha_backup_is_ours(server, result) ||
+		 ha_fault_lasting(fault, "give that cluster a directory of its own",
+						  "the server at %s port %u is of another cluster than the backups", member.host, member.port));
+
+	if (ok)
+	{
+		snprintf(board->database, sizeof(board->database), "%s", ha_pgconn_text(result, 0, 2));
+		snprintf(board->tablespaces, sizeof(board->tablespaces), "%s", ha_pgconn_text(result, 0, 3));
+		board->summarizes = ha_pgconn_is_true(result, 0, 4);
+		snprintf(formats, sizeof(formats), "%s", ha_pgconn_text(result, 0, 5));
+	}
+	PQclear(result);
+	return ok;
+}
+
 bool
 ha_backup_learn(const HaBackupServer *server, HaBackupMember member, HaFault *fault)
 {
-	HaBackupBoard *board = server->board;
-	char *rest = ha_backup_ask(server, member, HA_LOGIN_DATABASE, fault,
-							   "SELECT " HA_BACKUP_IDENTITY_SQL
-							   ", current_setting('pg_haops.database'), " HA_BACKUP_DIGEST_SQL
-							   ", current_setting('summarize_wal', true), current_setting('" HA_LOGIN_FORMATS "', true)"
-							   " FROM pg_control_system()");
+	static const char members[] =
+		"SELECT string_agg(address, chr(10) ORDER BY id) FROM haops.cluster WHERE kind = 'data'";
+	char answer[sizeof(addresses)];
 
-	if (rest == NULL)
+	if (!learn_settings(server, member, fault) ||
+		!ha_pgconn_value(ha_backup_target(server, member, NULL),
+						 HA_SQL("SELECT to_regclass('haops.backups') IS NOT NULL"), answer, sizeof(answer), fault))
 		return false;
-	if (!ha_backup_next_is_ours(server, &rest))
-		return ha_fault_lasting(fault, "give that cluster a directory of its own",
-								"the server at %s port %u is of another cluster than the backups", member.host,
-								member.port);
-	snprintf(board->database, sizeof(board->database), "%s", ha_backup_next(&rest));
-	snprintf(board->tablespaces, sizeof(board->tablespaces), "%s", ha_backup_next(&rest));
-	board->summarizes = strcmp(ha_backup_next(&rest), "on") == 0;
-	snprintf(formats, sizeof(formats), "%s", ha_backup_next(&rest));
-	rest = ha_backup_ask(server, member, NULL, fault, "SELECT to_regclass('haops.backups') IS NOT NULL");
-	if (rest != NULL && strcmp(rest, "t") != 0)
+	if (strcmp(answer, "t") != 0)
 		return ha_fault(fault, "run CREATE EXTENSION pg_haops there, on the leader",
-						"the database \"%s\" lacks the extension", board->database);
-	if (rest != NULL)
-		rest = ha_backup_ask(server, member, NULL, fault,
-							 "SELECT address FROM haops.cluster WHERE kind = 'data' ORDER BY id");
-	if (rest == NULL || rest[0] == '\0')
-		return rest == NULL ? false : ha_fault(fault, NULL, "the server at %s knows no members", member.host);
-	put_members(board, rest);
+						"the database \"%s\" lacks the extension", server->board->database);
+	if (!ha_pgconn_value(ha_backup_target(server, member, NULL), HA_SQL(members), answer, sizeof(answer), fault))
+		return false;
+	if (answer[0] == '\0')
+		return ha_fault(fault, NULL, "the server at %s knows no members", member.host);
+	put_members(server->board, answer);
 	ha_backup_note_cluster(server);
 	return true;
 }

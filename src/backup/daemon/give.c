@@ -27,7 +27,31 @@
 #define REQUEST_SQL \
 	"SELECT (SELECT right(application_name, 24) FROM pg_stat_activity" \
 	" WHERE application_name ^@ '" HA_MISSING_WAL_REQUEST "' AND usename IN ('" HA_LOGIN_ROLE "', '" HA_LOGIN_ROLE_2 \
-	"') ORDER BY backend_start LIMIT 1);"
+	"') ORDER BY backend_start LIMIT 1)"
+
+/*
+ * Each row has the requested segment, the leader's oldest one, and where the member stands that is furthest behind.
+ * The rest is about one standby, and is NULL if there is none.
+ */
+#define NEEDS_SQL \
+	"SELECT * FROM (" REQUEST_SQL "," \
+	" (SELECT '00000001' || min(substr(name, 9)) FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}$')," \
+	" (SELECT min(greatest(CASE WHEN state IN ('following', 'blocked', 'delayed') THEN lsn END, '0/1'))" \
+	" FROM haops.cluster WHERE kind = 'data' AND NOT this_server" \
+	" AND (state <> 'following' OR lag_bytes > 2 * $1::bigint)) OFFSET 0) needs" \
+	" LEFT JOIN (SELECT id, member, address, greatest(lsn, replay_lsn) FROM haops.cluster" \
+	" WHERE kind = 'data' AND state IN ('following', 'blocked', 'delayed')) standby ON true"
+
+enum
+{
+	REQUESTED_FILE,
+	OLDEST_FILE,
+	BEHIND_LSN,
+	STANDBY_ID,
+	STANDBY_NAME,
+	STANDBY_ADDRESS,
+	STANDBY_LSN
+};
 
 static HaWalFile
 file_at(const HaWalFolder *wal, HaLsn start, char name[HA_WAL_FILE_NAME_SIZE])
@@ -44,7 +68,7 @@ have_sealed(const HaBackupServer *server, const HaWalFolder *wal, HaLsn from)
 {
 	HaPath seals = ha_repository_path(&server->repository, "notes/seals");
 	HaFault ignored;
-	const char *rest;
+	char seal[128];
 	int asked = 0;
 
 	for (size_t i = ha_windows_find(&wal->files, from - from % wal->files.segment_bytes); i < wal->files.count; i++)
@@ -55,9 +79,9 @@ have_sealed(const HaBackupServer *server, const HaWalFolder *wal, HaLsn from)
 		if (ha_windows_compare(&file, &wal->files.file[i]) != 0 ||
 			ha_files_exists(ha_path("%s/%s", seals.text, name).text))
 			continue;
-		rest = ha_backup_ask(server, server->board->leader, NULL, &ignored, "SELECT haops_internal.seal_wal('%s')",
-							 name);
-		if (rest == NULL || !ha_files_write_line(seals.text, name, rest))
+		if (!ha_pgconn_value(ha_backup_target(server, server->board->leader, NULL),
+							 HA_SQL("SELECT haops_internal.seal_wal($1)", name), seal, sizeof(seal), &ignored) ||
+			!ha_files_write_line(seals.text, name, seal))
 			return false;
 		if (++asked == SEALS_AT_ONCE)
 			return true;
@@ -72,7 +96,6 @@ give_segment(const HaBackupServer *server, const HaWalFolder *wal, struct pg_con
 	HaWalFile file = file_at(wal, start, name);
 	char *seal = ha_files_read(ha_repository_path(&server->repository, "notes/seals/%s", name).text, 128, NULL);
 	uint8_t *bytes = malloc(wal->files.segment_bytes);
-	char answer[16];
 	bool ok;
 
 	if (bytes == NULL || !ha_wal_folder_read(wal, &file, bytes))
@@ -80,12 +103,14 @@ give_segment(const HaBackupServer *server, const HaWalFolder *wal, struct pg_con
 	else if (seal == NULL || seal[0] == '\n')
 		ok = ha_fault(fault, NULL, "the leader had removed %s before it could seal it", name);
 	else
-		ok = ha_pgconn_ask_on_with(session, "SELECT haops_internal.take_wal($1::text, $2::text, $3::bytea)",
-								   &(HaPgParameters){3,
-													 {name, seal, (const char *) bytes},
-													 {(int) strlen(name), (int) strcspn(seal, "\n"),
-													  (int) wal->files.segment_bytes}},
-								   answer, sizeof(answer), 6 * HA_BACKUP_ASK_US, fault);
+	{
+		HaSql sql = HA_SQL("SELECT haops_internal.take_wal($1::text, $2::text, $3::bytea)", name, seal,
+						   (const char *) bytes);
+
+		seal[strcspn(seal, "\n")] = '\0';
+		ok = ha_pgconn_value(ha_pgconn_session(session, 6 * HA_BACKUP_ASK_US),
+							 ha_pgconn_binary(sql, 3, wal->files.segment_bytes), NULL, 0, fault);
+	}
 	free(seal);
 	free(bytes);
 	return ok;
@@ -94,7 +119,7 @@ give_segment(const HaBackupServer *server, const HaWalFolder *wal, struct pg_con
 static struct pg_conn *
 connect_to(const HaBackupServer *server, HaBackupMember member, HaFault *fault)
 {
-	return ha_pgconn_open(ha_backup_conninfo(server, member, NULL).text, NULL, HA_BACKUP_ASK_US, fault);
+	return ha_pgconn_open(ha_pgconn_target(ha_backup_conninfo(server, member, NULL).text, HA_BACKUP_ASK_US), fault);
 }
 
 /* The leader has the file for as long as this session lasts. True if a rewind may ask for more. */
@@ -120,7 +145,8 @@ give_rewind(const HaBackupServer *server, const HaWalFolder *wal, const char *na
 	else
 	{
 		while (ha_process_pause(20 * HA_US_PER_MS) && ha_clock_now().mono_us - now_us < READ_US / 2 &&
-			   ha_pgconn_ask_on(session, REQUEST_SQL, wanted, sizeof(wanted), HA_BACKUP_ASK_US, &fault) &&
+			   ha_pgconn_value(ha_pgconn_session(session, HA_BACKUP_ASK_US), HA_SQL(REQUEST_SQL), wanted,
+							   sizeof(wanted), &fault) &&
 			   strcmp(wanted, name) == 0)
 			;
 		hurry_us = ha_clock_now().mono_us + GIVE_AGAIN_US;
@@ -131,7 +157,7 @@ give_rewind(const HaBackupServer *server, const HaWalFolder *wal, const char *na
 
 /* A few segments ahead of what it has replayed, up to `until`. They are given again if it has not moved. */
 static bool
-give_member(const HaBackupServer *server, const HaWalFolder *wal, HaLsn until, char **rest)
+give_member(const HaBackupServer *server, const HaWalFolder *wal, HaLsn until, const PGresult *needs, int row)
 {
 	static struct
 	{
@@ -140,10 +166,10 @@ give_member(const HaBackupServer *server, const HaWalFolder *wal, HaLsn until, c
 		HaUs moved_us;
 		HaFault said;
 	} known[HA_ID_MAX + 1];
-	unsigned id = (unsigned) atoi(ha_backup_next(rest)) % (HA_ID_MAX + 1);
-	const char *name = ha_backup_next(rest);
-	HaBackupMember member = ha_backup_next_member(rest);
-	HaLsn held = ha_backup_next_lsn(rest);
+	unsigned id = (unsigned) atoi(ha_pgconn_text(needs, row, STANDBY_ID)) % (HA_ID_MAX + 1);
+	const char *name = ha_pgconn_text(needs, row, STANDBY_NAME);
+	HaBackupMember member = ha_backup_member_of(ha_pgconn_text(needs, row, STANDBY_ADDRESS));
+	HaLsn held = ha_backup_lsn_of(ha_pgconn_text(needs, row, STANDBY_LSN));
 	uint32_t size = wal->files.segment_bytes;
 	HaUs now_us = ha_clock_now().mono_us;
 	HaFault fault;
@@ -178,30 +204,21 @@ static HaUs
 seal_and_give(const HaBackupServer *server, const HaWalFolder *wal)
 {
 	HaFault ignored;
-	const char *answer = ha_backup_ask(
-		server, server->board->leader, NULL, &ignored,
-		"SELECT '00000001' || min(substr(name, 9)) FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}$';"
-		" SELECT min(greatest(CASE WHEN state IN ('following', 'blocked', 'delayed') THEN lsn END, '0/1'))"
-		" FROM haops.cluster WHERE kind = 'data' AND NOT this_server"
-		" AND (state <> 'following' OR lag_bytes > 2::bigint * %u);" REQUEST_SQL
-		" SELECT id, member, address, greatest(lsn, replay_lsn) FROM haops.cluster"
-		" WHERE kind = 'data' AND state IN ('following', 'blocked', 'delayed')",
-		(unsigned) wal->files.segment_bytes);
-	char *copy = answer != NULL ? strdup(answer) : NULL;
-	char *rest = copy;
+	PGresult *needs = ha_pgconn_query(ha_backup_target(server, server->board->leader, NULL),
+									  HA_SQL(NEEDS_SQL, ha_pgconn_number(wal->files.segment_bytes).text), &ignored);
 	HaWalFile oldest;
 	HaLsn behind = 0;
 	bool more = false;
 
-	if (rest != NULL && ha_windows_parse_file(ha_backup_next(&rest), wal->files.segment_bytes, &oldest))
+	if (ha_windows_parse_file(ha_pgconn_text(needs, 0, OLDEST_FILE), wal->files.segment_bytes, &oldest))
 	{
-		behind = ha_backup_next_lsn(&rest);
+		behind = ha_backup_lsn_of(ha_pgconn_text(needs, 0, BEHIND_LSN));
 		more = behind != 0 && have_sealed(server, wal, behind > oldest.start ? behind : oldest.start);
-		more = give_rewind(server, wal, ha_backup_next(&rest)) || more;
-		while (rest != NULL)
-			more = give_member(server, wal, oldest.start, &rest) || more;
+		more = give_rewind(server, wal, ha_pgconn_text(needs, 0, REQUESTED_FILE)) || more;
+		for (int row = 0; row < PQntuples(needs); row++)
+			more = give_member(server, wal, oldest.start, needs, row) || more;
 	}
-	free(copy);
+	PQclear(needs);
 	return more														 ? 0 :
 		behind != 0 && server->order->report_every_us > HA_SECOND_US ? HA_SECOND_US :
 																	   server->order->report_every_us;
@@ -286,7 +303,7 @@ ha_backup_watch_archive(const HaBackupServer *server, const HaWalFolder *wal, js
 	static HaFault fault;
 	HaFault ignored;
 	HaWalFile file;
-	const char *last;
+	char last[64];
 
 	if (ha_windows_parse_file(waiting, wal->files.segment_bytes, &file) && !file.partial &&
 		(strcmp(waiting, tried) != 0 || strcmp(state, "readable") != 0))
@@ -299,10 +316,10 @@ ha_backup_watch_archive(const HaBackupServer *server, const HaWalFolder *wal, js
 			insist_us = ha_clock_now().mono_us + INSIST_US;
 		memcpy(tried, waiting, sizeof(tried));
 	}
-	last = ha_backup_ask(server, server->board->leader, NULL, &ignored,
-						 "SELECT last_archived_wal FROM pg_stat_archiver");
-	if (last != NULL && ha_clock_now().mono_us >= insist_us &&
-		ha_windows_parse_file(last, wal->files.segment_bytes, &file) && !file.partial)
+	if (ha_pgconn_value(ha_backup_target(server, server->board->leader, NULL),
+						HA_SQL("SELECT last_archived_wal FROM pg_stat_archiver"), last, sizeof(last), &ignored) &&
+		ha_clock_now().mono_us >= insist_us && ha_windows_parse_file(last, wal->files.segment_bytes, &file) &&
+		!file.partial)
 		ha_windows_file_name(file, wal->files.segment_bytes, waiting);
 	ha_json_set_text(row, "archive_state", state);
 	ha_json_set_text(row, "archive_file", tried);

@@ -37,15 +37,16 @@ note_timeline(const HaBackupServer *server)
 	HaFault fault = {.text = ""};
 	const char *history = NULL;
 	HaTli tli = 0;
-	char *rest;
+	char timeline[16];
 
 	if (leader.port == 0)
 		return;
-	rest = ha_backup_ask(server, leader, NULL, &fault, "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)");
-	if (rest != NULL)
+	if (ha_pgconn_value(ha_backup_target(server, leader, NULL),
+						HA_SQL("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)"), timeline, sizeof(timeline),
+						&fault))
 	{
-		tli = (HaTli) strtoul(ha_backup_next(&rest), NULL, 16);
-		history = ha_backup_ask_history(server, leader, tli, &line, &fault);
+		tli = (HaTli) strtoul(timeline, NULL, 16);
+		history = ha_backup_fetch_history(server, leader, tli, &line, &fault);
 	}
 	if (history != NULL && ha_pgbackrest_note_timeline(&server->repository, tli, history, archived, &fault))
 		ha_backup_complain(server, &said, NULL);
@@ -100,20 +101,18 @@ ha_backup_list(const HaBackupServer *server)
 bool
 ha_backup_follow_archive(const HaBackupServer *server, HaFault *fault)
 {
-	char *rest = ha_backup_ask(server, server->board->leader, NULL, fault,
-							   "SELECT archived_lsn, archived_timeline, left(pg_walfile_name(pg_current_wal_lsn()), 8)"
-							   " FROM haops_internal.archive_progress();"
-							   " SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
-							   " WHERE slot_name = '" HA_LOGIN_BACKUP "' AND NOT active");
-	HaLsn lsn;
-	HaTli archived;
-	HaTli tli;
+	static const char sql[] = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
+							  " WHERE slot_name = '" HA_LOGIN_BACKUP "' AND NOT active;"
+							  " SELECT archived_lsn, archived_timeline, left(pg_walfile_name(pg_current_wal_lsn()), 8)"
+							  " FROM haops_internal.archive_progress()";
+	PGresult *result = ha_pgconn_query(ha_backup_target(server, server->board->leader, NULL), HA_SQL(sql), fault);
+	HaLsn lsn = ha_backup_lsn_of(ha_pgconn_text(result, 0, 0));
+	HaTli archived = (HaTli) strtoul(ha_pgconn_text(result, 0, 1), NULL, 10);
+	HaTli tli = (HaTli) strtoul(ha_pgconn_text(result, 0, 2), NULL, 16);
 
-	if (rest == NULL)
+	if (result == NULL)
 		return false;
-	lsn = ha_backup_next_lsn(&rest);
-	archived = (HaTli) strtoul(ha_backup_next(&rest), NULL, 10);
-	tli = (HaTli) strtoul(ha_backup_next(&rest), NULL, 16);
+	PQclear(result);
 	if (lsn == 0)
 		return ha_fault(fault, NULL, "archive_mode is off on the leader");
 	server->board->received_lsn = lsn;

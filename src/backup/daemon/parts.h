@@ -9,6 +9,7 @@
 #include "backup/daemon/backup.h"
 #include "backup/catalog.h"
 #include "pgtools/login.h"
+#include "pgtools/pgconn.h"
 #include "backup/pure/retention.h"
 
 #define HA_BACKUP_ASK_US (10 * HA_SECOND_US)
@@ -80,17 +81,15 @@ typedef struct HaConninfo
 /* `database` NULL: the one that has the extension. */
 extern HaConninfo ha_backup_conninfo(const HaBackupServer *server, HaBackupMember member, const char *database);
 
-/* One question to a member. The answer is valid until the next call, and may be cut up; NULL with a fault. */
-extern char *ha_backup_ask(const HaBackupServer *server, HaBackupMember member, const char *database, HaFault *fault,
-						   const char *format, ...) __attribute__((format(printf, 5, 6)));
+/* Queries to this target fail for a member that is nobody. */
+extern HaPgTarget ha_backup_target(const HaBackupServer *server, HaBackupMember member, const char *database);
 
-/* Cuts the next column or row off an answer; "" at its end. */
-extern const char *ha_backup_next(char **rest);
-extern HaLsn ha_backup_next_lsn(char **rest);
-extern HaBackupMember ha_backup_next_member(char **rest);
+/* These functions return 0, or nobody, for a value that is missing or malformed. */
+extern HaLsn ha_backup_lsn_of(const char *text);
+extern HaBackupMember ha_backup_member_of(const char *address);
 
-/* Takes HA_BACKUP_IDENTITY_SQL off. A cluster that was restored from these backups is another one. */
-extern bool ha_backup_next_is_ours(const HaBackupServer *server, char **rest);
+/* The result must begin with HA_BACKUP_IDENTITY_SQL. A cluster that was restored from these backups is another one. */
+extern bool ha_backup_is_ours(const HaBackupServer *server, const PGresult *result);
 
 /* Asks a member for the members and what else the board knows of the cluster, and notes them in the repository. */
 extern bool ha_backup_learn(const HaBackupServer *server, HaBackupMember member, HaFault *fault);
@@ -106,7 +105,7 @@ extern void ha_backup_complain(const HaBackupServer *server, HaFault *last, cons
 
 /* The text of the leader's history file, valid until the next call, and its line. NULL with a fault. */
 extern const char *
-ha_backup_ask_history(const HaBackupServer *server, HaBackupMember leader, HaTli tli, HaLine *line, HaFault *fault);
+ha_backup_fetch_history(const HaBackupServer *server, HaBackupMember leader, HaTli tli, HaLine *line, HaFault *fault);
 
 /* Makes wal/ fit the history of the leader's timeline, and stores that. No receiver may run. */
 extern bool ha_backup_follow_line(const HaBackupServer *server, HaBackupMember leader, HaTli tli, HaFault *fault);

@@ -90,17 +90,17 @@ set_state(Receiver *r, HaReceiverState state, const HaFault *why)
 static bool
 read_answer(const Receiver *r, int index, Seen *seen)
 {
-	char answer[sizeof(r->watch[0].answer)];
-	char *rest = answer;
+	const PGresult *answer = r->watch[index].answer;
 	HaWalFile file;
 
-	memcpy(answer, r->watch[index].answer, sizeof(answer));
 	*seen = (Seen){.member = r->member[index], .at_us = r->watch[index].answer_us};
-	if (!ha_backup_next_is_ours(r->server, &rest))
+	if (!ha_backup_is_ours(r->server, answer))
 		return false;
-	seen->lsn = ha_backup_next_lsn(&rest);
-	seen->tli = ha_windows_parse_file(ha_backup_next(&rest), r->server->repository.segment_bytes, &file) ? file.tli : 0;
-	seen->received_lsn = ha_backup_next_lsn(&rest);
+	seen->lsn = ha_backup_lsn_of(ha_pgconn_text(answer, 0, 2));
+	seen->tli = ha_windows_parse_file(ha_pgconn_text(answer, 0, 3), r->server->repository.segment_bytes, &file) ?
+		file.tli :
+		0;
+	seen->received_lsn = ha_backup_lsn_of(ha_pgconn_text(answer, 0, 4));
 	return true;
 }
 
@@ -123,7 +123,7 @@ find_leader(Receiver *r, HaUs every_us, HaFault *fault)
 		r->member[i] = r->server->board->member[i];
 		if (r->member[i].port == 0)
 			continue;
-		ha_pgconn_watch(watch, ha_backup_conninfo(r->server, r->member[i], HA_LOGIN_DATABASE).text, question,
+		ha_pgconn_watch(watch, ha_backup_conninfo(r->server, r->member[i], HA_LOGIN_DATABASE).text, HA_SQL(question),
 						watch->conn == NULL && every_us >= HA_SECOND_US ? AGAIN_MAX_US : every_us, ANSWER_US);
 		if (watch->answer_us == 0 && watch->fault.text[0] != '\0' && !heard && !fault->lasting)
 			ha_fault(fault, "after pg_haops rotate-key, replace the key file with what pg_haops backup-key prints",

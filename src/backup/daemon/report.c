@@ -108,27 +108,25 @@ compose(const HaBackupServer *server, const HaCatalog *catalog, const HaFault *t
 static bool
 send_report(const HaBackupServer *server, const char *text, HaFault *fault)
 {
-	HaPgParameters parameters = {1, {text}, {text != NULL ? (int) strlen(text) : 0}};
-	char answer[256];
-	char *rest = answer;
-	const char *requests;
+	static const char sql[] = "SELECT (extract(epoch FROM last_seen) * 1e6)::bigint, pg_current_wal_insert_lsn(),"
+							  " 'full' = ANY (requests), 'incremental' = ANY (requests), 'drill' = ANY (requests)"
+							  " FROM haops_internal.backup_report(haops_internal.from_utf8($1)::json)";
+	HaPgTarget leader = ha_backup_target(server, server->board->leader, NULL);
 	HaTli tli = server->board->leader_tli;
-	int64_t canary_us;
+	PGresult *result;
 
 	if (text == NULL)
 		return ha_fault(fault, NULL, "there is no memory");
-	if (!ha_pgconn_ask_with(ha_backup_conninfo(server, server->board->leader, NULL).text,
-							"SELECT (extract(epoch FROM last_seen) * 1e6)::bigint, pg_current_wal_insert_lsn(),"
-							" array_to_string(requests, ', ', '') || ','"
-							" FROM haops_internal.backup_report(haops_internal.from_utf8($1)::json)",
-							&parameters, answer, sizeof(answer), HA_BACKUP_ASK_US, fault))
+	leader.limit_us = HA_BACKUP_ASK_US;
+	result = ha_pgconn_query(leader, ha_pgconn_binary(HA_SQL(sql, text), 1, strlen(text)), fault);
+	if (result == NULL)
 		return false;
-	canary_us = strtoll(ha_backup_next(&rest), NULL, 10);
-	ha_drill_note_canary(&server->repository, canary_us, tli, ha_backup_next_lsn(&rest));
-	requests = ha_backup_next(&rest);
-	server->board->requests |= (strstr(requests, "full,") != NULL ? HA_REQUEST_FULL : 0) |
-		(strstr(requests, "incremental,") != NULL ? HA_REQUEST_INCREMENTAL : 0) |
-		(strstr(requests, "drill,") != NULL ? HA_REQUEST_DRILL : 0);
+	ha_drill_note_canary(&server->repository, strtoll(ha_pgconn_text(result, 0, 0), NULL, 10), tli,
+						 ha_backup_lsn_of(ha_pgconn_text(result, 0, 1)));
+	server->board->requests |= (ha_pgconn_is_true(result, 0, 2) ? HA_REQUEST_FULL : 0) |
+		(ha_pgconn_is_true(result, 0, 3) ? HA_REQUEST_INCREMENTAL : 0) |
+		(ha_pgconn_is_true(result, 0, 4) ? HA_REQUEST_DRILL : 0);
+	PQclear(result);
 	return true;
 }
 

@@ -85,29 +85,33 @@ name_source(Take *take, HaFault *fault)
 static bool
 look_at_source(Take *take, HaFault *fault)
 {
+	/* Each row has the same first three columns, and then a tablespace, if there is one. */
+	static const char sql[] =
+		"SELECT * FROM (SELECT sum(pg_tablespace_size(oid)), " HA_BACKUP_DIGEST_SQL ","
+		" (SELECT 'zstd' = ANY (enumvals) FROM pg_settings WHERE name = 'wal_compression') FROM pg_tablespace) server"
+		" LEFT JOIN (SELECT oid, replace(pg_tablespace_location(oid), '=', '\\=') FROM pg_tablespace"
+		" WHERE pg_tablespace_location(oid) LIKE '/%') tablespace ON true";
 	uint64_t space = ha_files_space(take->repository->directory);
+	PGresult *result = ha_pgconn_query(ha_backup_target(take->server, take->source.member, HA_LOGIN_DATABASE),
+									   HA_SQL(sql), fault);
 	uint64_t needed;
-	char *rest = ha_backup_ask(take->server, take->source.member, HA_LOGIN_DATABASE, fault,
-							   "SELECT sum(pg_tablespace_size(oid)), " HA_BACKUP_DIGEST_SQL " FROM pg_tablespace;"
-							   " SELECT 'zstd' = ANY (enumvals) FROM pg_settings WHERE name = 'wal_compression';"
-							   " SELECT oid, replace(pg_tablespace_location(oid), '=', '\\=') FROM pg_tablespace"
-							   " WHERE pg_tablespace_location(oid) LIKE '/%%' LIMIT %d",
-							   HA_CLONE_TABLESPACES_MAX);
 
-	if (rest == NULL)
+	if (result == NULL)
 		return false;
-	needed = strtoull(ha_backup_next(&rest), NULL, 10) / (take->parent != NULL ? 100 : 10) * 11 +
+	needed = strtoull(ha_pgconn_text(result, 0, 0), NULL, 10) / (take->parent != NULL ? 100 : 10) * 11 +
 		ha_repository_reserve(take->repository->directory);
-	snprintf(take->backup.tablespaces, sizeof(take->backup.tablespaces), "%s", ha_backup_next(&rest));
-	take->plain = strcmp(ha_backup_next(&rest), "t") != 0 || take->plain;
-	for (take->tablespace_count = 0; rest != NULL && take->tablespace_count < HA_CLONE_TABLESPACES_MAX;)
+	snprintf(take->backup.tablespaces, sizeof(take->backup.tablespaces), "%s", ha_pgconn_text(result, 0, 1));
+	take->plain = !ha_pgconn_is_true(result, 0, 2) || take->plain;
+	take->tablespace_count = 0;
+	for (int row = 0; row < HA_CLONE_TABLESPACES_MAX && ha_pgconn_text(result, row, 3)[0] != '\0'; row++)
 	{
-		char *oid = take->oid[take->tablespace_count];
+		char *oid = take->oid[row];
 
-		snprintf(oid, sizeof(take->oid[0]), "%u", (unsigned) strtoul(ha_backup_next(&rest), NULL, 10));
+		snprintf(oid, sizeof(take->oid[0]), "%u", (unsigned) strtoul(ha_pgconn_text(result, row, 3), NULL, 10));
 		take->mapping[take->tablespace_count++] = ha_path("--tablespace-mapping=%s=%s/" ARRIVALS "/%s",
-														  ha_backup_next(&rest), take->path.text, oid);
+														  ha_pgconn_text(result, row, 4), take->path.text, oid);
 	}
+	PQclear(result);
 	return space >= needed || ha_repository_reserve(take->repository->directory) == 0 ||
 		ha_fault_lasting(fault, NULL, "%s are needed in the repository, and %s are free", ha_moment_size(needed).text,
 						 ha_moment_size(space).text);
@@ -129,7 +133,7 @@ source_is_well(const Take *take, const HaPgWatch *watch, HaUs quiet_us, HaFault 
 		return ha_fault(fault, NULL, "nothing has come from %s for %s", name, ha_moment_length(quiet_us).text);
 	if (watch->answer_us == 0 || take->source.leads)
 		return true;
-	if (!ha_pgdata_lsn(watch->answer, &replayed))
+	if (!ha_pgdata_lsn(ha_pgconn_text(watch->answer, 0, 0), &replayed))
 		return ha_fault(fault, NULL, "%s leads now", name);
 	return take->server->board->leader_lsn < replayed + LAG_BYTES_MAX ||
 		ha_fault(fault, NULL, "%s has fallen more than %s behind", name, ha_moment_size(LAG_BYTES_MAX).text);
@@ -140,11 +144,12 @@ static bool
 name_promotion(const Take *take, HaFault *fault)
 {
 	HaFault ignored;
-	char *answer = take->source.leads ?
-		NULL :
-		ha_backup_ask(take->server, take->source.member, HA_LOGIN_DATABASE, &ignored, "SELECT pg_is_in_recovery()");
+	char answer[8];
 
-	return answer != NULL && answer[0] == 'f' && ha_fault(fault, NULL, "%s leads now", take->backup.source);
+	return !take->source.leads &&
+		ha_pgconn_value(ha_backup_target(take->server, take->source.member, HA_LOGIN_DATABASE),
+						HA_SQL("SELECT pg_is_in_recovery()"), answer, sizeof(answer), &ignored) &&
+		answer[0] == 'f' && ha_fault(fault, NULL, "%s leads now", take->backup.source);
 }
 
 /* The warning is translated, but the path in it is not. */
@@ -197,8 +202,8 @@ watch_copy(Take *take, HaTask *task, const HaConninfo *conninfo, HaFault *fault)
 		heard_us = says != said ? ha_clock_now().mono_us : heard_us;
 		said = says;
 		ha_pgconn_watch(&watch, conninfo->text,
-						"SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() END", WATCH_EVERY_US,
-						HA_BACKUP_ASK_US);
+						HA_SQL("SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() END"),
+						WATCH_EVERY_US, HA_BACKUP_ASK_US);
 		ok = source_is_well(take, &watch, ha_clock_now().mono_us - heard_us, fault);
 	}
 	ha_pgconn_unwatch(&watch);
@@ -290,10 +295,12 @@ static void
 note_end(Take *take)
 {
 	HaFault ignored;
-	const char *now = ha_backup_ask(take->server, take->source.member, HA_LOGIN_DATABASE, &ignored,
-									"SELECT (extract(epoch FROM clock_timestamp()) * 1e6)::bigint");
+	char now[32];
+	bool known = ha_pgconn_value(ha_backup_target(take->server, take->source.member, HA_LOGIN_DATABASE),
+								 HA_SQL("SELECT (extract(epoch FROM clock_timestamp()) * 1e6)::bigint"), now,
+								 sizeof(now), &ignored);
 
-	take->backup.ended_us = now != NULL ? strtoll(now, NULL, 10) : ha_clock_wall_us();
+	take->backup.ended_us = known ? strtoll(now, NULL, 10) : ha_clock_wall_us();
 }
 
 /* ---- Waiting and checking ---- */
@@ -522,23 +529,24 @@ ha_backup_take(const HaBackupServer *server, const HaBackup *parent, bool fresh)
 static bool
 ask_for_source(const HaBackupServer *server, HaBackupSource *source, bool *expected, HaFault *fault)
 {
-	char *rest = ha_backup_ask(
-		server, server->board->leader, NULL, fault,
+	static const char sql[] =
 		"SELECT member, address, this_server, EXISTS (SELECT FROM haops.cluster WHERE kind = 'data'"
 		" AND state IN ('joining', 'unknown', 'deposed primary')) FROM haops.cluster WHERE kind = 'data' AND"
 		" (this_server OR state IN ('following', 'blocked') AND lsn - replay_lsn + lag_bytes < 5e8)"
-		" ORDER BY strpos('%s', ',' || member || ',') > 0,"
+		" ORDER BY strpos($1, ',' || member || ',') > 0,"
 		" member IN (SELECT b.source FROM (SELECT * FROM haops.drills WHERE kind = 'restore' LIMIT 1) d"
 		" JOIN haops.backups b USING (backup) WHERE d.verdict = 'failed'), this_server, state <> 'following',"
-		" lsn - replay_lsn + lag_bytes > 16e6, priority, lag_bytes, id DESC LIMIT 1",
-		source->tried);
+		" lsn - replay_lsn + lag_bytes > 16e6, priority, lag_bytes, id DESC LIMIT 1";
+	PGresult *result = ha_pgconn_query(ha_backup_target(server, server->board->leader, NULL),
+									   HA_SQL(sql, source->tried), fault);
 
-	if (rest == NULL)
+	if (result == NULL)
 		return false;
-	snprintf(source->name, sizeof(source->name), "%s", ha_backup_next(&rest));
-	source->member = ha_backup_next_member(&rest);
-	source->leads = strcmp(ha_backup_next(&rest), "t") == 0;
-	*expected = strcmp(ha_backup_next(&rest), "t") == 0;
+	snprintf(source->name, sizeof(source->name), "%s", ha_pgconn_text(result, 0, 0));
+	source->member = ha_backup_member_of(ha_pgconn_text(result, 0, 1));
+	source->leads = ha_pgconn_is_true(result, 0, 2);
+	*expected = ha_pgconn_is_true(result, 0, 3);
+	PQclear(result);
 	return (source->member.port != 0 && ha_name_valid(source->name)) ||
 		ha_fault(fault, NULL, "no member can be copied");
 }
@@ -566,22 +574,22 @@ ha_backup_await_source(const HaBackupServer *server, const HaBackupSource *sourc
 {
 	HaUs until_us = ha_clock_now().mono_us + CATCH_UP_US;
 	HaLsn replayed = 0;
+	HaPgTarget leader = ha_backup_target(server, server->board->leader, HA_LOGIN_DATABASE);
+	HaPgTarget standby = ha_backup_target(server, source->member, HA_LOGIN_DATABASE);
 	HaLsn lsn;
-	char *rest;
+	char text[32];
 
 	if (source->leads)
 		return true;
 	if (fresh)
-		ha_backup_ask(server, server->board->leader, HA_LOGIN_DATABASE, fault, "CHECKPOINT");
-	rest = ha_backup_ask(server, server->board->leader, HA_LOGIN_DATABASE, fault, "SELECT pg_current_wal_flush_lsn()");
-	lsn = rest != NULL ? ha_backup_next_lsn(&rest) : 0;
-	while (lsn != 0 &&
-		   (rest = ha_backup_ask(server, source->member, HA_LOGIN_DATABASE, fault,
-								 "SELECT pg_last_wal_replay_lsn()")) != NULL)
+		(void) ha_pgconn_value(leader, HA_SQL("CHECKPOINT"), NULL, 0, fault);
+	(void) ha_pgconn_value(leader, HA_SQL("SELECT pg_current_wal_flush_lsn()"), text, sizeof(text), fault);
+	lsn = ha_backup_lsn_of(text);
+	while (lsn != 0 && ha_pgconn_value(standby, HA_SQL("SELECT pg_last_wal_replay_lsn()"), text, sizeof(text), fault))
 	{
 		HaLsn before = replayed;
 
-		replayed = ha_backup_next_lsn(&rest);
+		replayed = ha_backup_lsn_of(text);
 		if (replayed >= lsn)
 			return true;
 		until_us = replayed != before ? ha_clock_now().mono_us + CATCH_UP_US : until_us;

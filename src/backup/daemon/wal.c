@@ -265,20 +265,22 @@ follow(const HaBackupServer *server, HaBackupMember leader, const HaLine *line, 
 }
 
 const char *
-ha_backup_ask_history(const HaBackupServer *server, HaBackupMember leader, HaTli tli, HaLine *line, HaFault *fault)
+ha_backup_fetch_history(const HaBackupServer *server, HaBackupMember leader, HaTli tli, HaLine *line, HaFault *fault)
 {
-	static char answer[HISTORY_BYTES_MAX];
-	const char *history = "";
+	static PGresult *result = NULL;
+	HaPgTarget target = ha_backup_target(server, leader, HA_LOGIN_DATABASE);
+	char command[32];
+	const char *history;
 
-	if (tli > 1)
-	{
-		if (!ha_pgconn_command(ha_backup_conninfo(server, leader, HA_LOGIN_DATABASE).text,
-							   ha_path("TIMELINE_HISTORY %u", (unsigned) tli).text, answer, sizeof(answer), COMMAND_US,
-							   fault))
-			return NULL;
-		history = answer + strcspn(answer, "\t");
-		history += *history == '\t';
-	}
+	/* The grammar of replication commands has neither parameters nor quoted numbers. */
+	snprintf(command, sizeof(command), "TIMELINE_HISTORY %u", (unsigned) tli);
+	target.replication = true;
+	target.limit_us = COMMAND_US;
+	PQclear(result);
+	result = tli > 1 ? ha_pgconn_query(target, HA_SQL(command), fault) : NULL;
+	if (tli > 1 && result == NULL)
+		return NULL;
+	history = ha_pgconn_text(result, 0, 1);
 	if (ha_windows_parse_line(history, tli, line))
 		return history;
 	ha_fault(fault, NULL, "the history of timeline %u is not understood", (unsigned) tli);
@@ -289,7 +291,7 @@ bool
 ha_backup_follow_line(const HaBackupServer *server, HaBackupMember leader, HaTli tli, HaFault *fault)
 {
 	static HaLine line;
-	const char *history = ha_backup_ask_history(server, leader, tli, &line, fault);
+	const char *history = ha_backup_fetch_history(server, leader, tli, &line, fault);
 
 	return history != NULL && follow(server, leader, &line, history, fault);
 }
@@ -300,18 +302,20 @@ ha_backup_follow_line(const HaBackupServer *server, HaBackupMember leader, HaTli
 static HaLsn
 mend_slot(const HaBackupServer *server, HaBackupMember leader, HaFault *fault)
 {
-	char *rest = ha_backup_ask(
-		server, leader, HA_LOGIN_DATABASE, fault,
+	static const char sql[] =
 		"DO $$ DECLARE s pg_replication_slots; BEGIN"
 		" SELECT * INTO s FROM pg_replication_slots WHERE slot_name = '" HA_LOGIN_BACKUP "';"
 		" PERFORM pg_terminate_backend(s.active_pid, 1000);"
 		" IF s.wal_status = 'lost' OR s.slot_name IS NOT NULL AND s.restart_lsn IS NULL OR s.slot_type = 'logical' THEN"
 		" PERFORM pg_drop_replication_slot(s.slot_name); s.slot_name := NULL; END IF;"
 		" IF s.slot_name IS NULL THEN PERFORM pg_create_physical_replication_slot('" HA_LOGIN_BACKUP "', true); END IF;"
-		" END $$; SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = '" HA_LOGIN_BACKUP "'");
-	HaLsn lsn = rest != NULL ? ha_backup_next_lsn(&rest) : 0;
+		" END $$; SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = '" HA_LOGIN_BACKUP "'";
+	char text[32];
+	bool ok = ha_pgconn_value(ha_backup_target(server, leader, HA_LOGIN_DATABASE), HA_SQL(sql), text, sizeof(text),
+							  fault);
+	HaLsn lsn = ha_backup_lsn_of(text);
 
-	if (lsn == 0 && rest != NULL)
+	if (lsn == 0 && ok)
 		ha_fault(fault, NULL, "the slot " HA_LOGIN_BACKUP " keeps no WAL");
 	return lsn;
 }
@@ -344,7 +348,7 @@ mend_files(const HaBackupServer *server, HaBackupMember leader, const HaWalFolde
 	HaPath partial = ha_wal_folder_path(wal, next);
 	struct stat about;
 	char name[HA_WAL_FILE_NAME_SIZE];
-	const char *there;
+	char there[8];
 
 	if (!last.partial && stat(ha_wal_folder_path(wal, last).text, &about) == 0 && about.st_size != size)
 		last.partial = rename(ha_wal_folder_path(wal, last).text, partial.text) == 0;
@@ -354,9 +358,10 @@ mend_files(const HaBackupServer *server, HaBackupMember leader, const HaWalFolde
 	if (next.start + size > kept)
 		return true;
 	ha_windows_file_name(next, size, name);
-	there = ha_backup_ask(server, leader, HA_LOGIN_DATABASE, fault,
-						  "SELECT count(*) > 0 FROM pg_ls_waldir() WHERE substr(name, 9) = '%s'", name + 8);
-	return there != NULL && (strcmp(there, "t") == 0 || skip_hole(wal, next.start, kept - kept % size, fault));
+	return ha_pgconn_value(ha_backup_target(server, leader, HA_LOGIN_DATABASE),
+						   HA_SQL("SELECT count(*) > 0 FROM pg_ls_waldir() WHERE substr(name, 9) = $1", name + 8),
+						   there, sizeof(there), fault) &&
+		(strcmp(there, "t") == 0 || skip_hole(wal, next.start, kept - kept % size, fault));
 }
 
 bool

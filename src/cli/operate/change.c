@@ -22,10 +22,10 @@
 #define AGAIN_US (50 * HA_US_PER_MS)
 #define WORDS_SIZE 200
 
-static bool
-ask(const HaChange *change, const HaMember *member, const char *sql, char *text, size_t size, HaFault *fault)
+static HaPgTarget
+target_of(const HaChange *change, const HaMember *member)
 {
-	return ha_bring_ask(&change->reach->contact.key, member, sql, text, size, fault);
+	return ha_member_target(&change->reach->contact.key, member);
 }
 
 static const HaMember *
@@ -37,29 +37,16 @@ leader_of(const HaChange *change)
 bool
 ha_change_read(HaChange *change, HaFault *fault)
 {
-	return ask(change, leader_of(change),
-			   "SELECT convert_from(coalesce(pg_read_binary_file('" HA_LEDGER_FILE
-			   "', 0, 1000000, true), ''), 'SQL_ASCII')",
-			   change->ledger, HA_LEDGER_SIZE, fault);
+	return ha_pgconn_value(target_of(change, leader_of(change)),
+						   HA_SQL("SELECT convert_from(coalesce(pg_read_binary_file('" HA_LEDGER_FILE
+								  "', 0, 1000000, true), ''), 'SQL_ASCII')"),
+						   change->ledger, HA_LEDGER_SIZE, fault);
 }
 
 /* ---- Storing ---- */
 
-static const char *
-statement(const char *what, const char *text)
-{
-	static char sql[2 * HA_LEDGER_SIZE + 64];
-	char *to = sql + snprintf(sql, sizeof(sql), "DO LANGUAGE pg_haops_%s E'", what);
-
-	for (; *text != '\0'; text++)
-	{
-		if (*text == '\'' || *text == '\\')
-			*to++ = *text;
-		*to++ = *text;
-	}
-	memcpy(to, "'; SELECT 1", sizeof("'; SELECT 1"));
-	return sql;
-}
+#define TRY_SQL "DO LANGUAGE pg_haops_try $1"
+#define STORE_SQL "DO LANGUAGE pg_haops_store $1"
 
 /* *asked: those that have answered. */
 static bool
@@ -70,18 +57,17 @@ try_everywhere(const HaChange *change, const char *text, HaSet *asked, HaFault *
 	for (uint32_t i = 0; i < config->member_count; i++)
 	{
 		const HaMember *member = &config->member[i];
-		char answer[16];
 
 		if ((member->flags & HA_MEMBER_DATA) == 0)
 			continue;
-		if (ask(change, member, "SELECT 1", answer, sizeof(answer), fault))
+		if (ha_pgconn_value(target_of(change, member), HA_SQL("SELECT 1"), NULL, 0, fault))
 			*asked |= ha_set_of(member->id);
 		else if (!change->force)
 			return ha_fault(fault, "with --force, that member gets the change unchecked when it returns",
 							"%s can't try the change: its PostgreSQL does not answer, or refuses the login",
 							member->name);
 		if (ha_set_has(*asked, member->id) &&
-			!ask(change, member, statement("try", text), answer, sizeof(answer), fault))
+			!ha_pgconn_value(target_of(change, member), HA_SQL_LITERALS(TRY_SQL, text), NULL, 0, fault))
 			return false;
 	}
 	return true;
@@ -93,7 +79,9 @@ await_version(const HaChange *change, const HaMember *member, int version, HaFau
 	HaUs until_us = ha_clock_now().mono_us + change->reach->limit_us;
 	char answer[16];
 
-	while (!ask(change, member, "SHOW " HA_LEDGER_VERSION, answer, sizeof(answer), fault) || atoi(answer) < version)
+	while (
+		!ha_pgconn_value(target_of(change, member), HA_SQL("SHOW " HA_LEDGER_VERSION), answer, sizeof(answer), fault) ||
+		atoi(answer) < version)
 	{
 		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
 			return ha_fault(
@@ -109,7 +97,9 @@ archives_by_library(const HaChange *change, const HaMember *member)
 {
 	char library[64];
 
-	return ask(change, member, "SHOW archive_library", library, sizeof(library), &(HaFault){0}) && library[0] != '\0' &&
+	return ha_pgconn_value(target_of(change, member), HA_SQL("SHOW archive_library"), library, sizeof(library),
+						   &(HaFault){0}) &&
+		library[0] != '\0' &&
 		printf("%s ignores archive_command, for its archive_library is %s%s\n", member->name, library,
 			   strcmp(library, "pg_haops") == 0 ? ": change pg_haops.archive_command in its postgresql.conf" : "") > 0;
 }
@@ -120,7 +110,8 @@ tell_hindrances(const HaChange *change, const HaMember *member, const char *chan
 {
 	static char text[HA_LEDGER_SIZE];
 	HaFault ignored;
-	bool read = ask(change, member, "SHOW pg_haops.shown_later", text, sizeof(text), &ignored);
+	bool read = ha_pgconn_value(target_of(change, member), HA_SQL("SHOW pg_haops.shown_later"), text, sizeof(text),
+								&ignored);
 
 	for (HaSpan line; read && ha_ledger_next_setting(&changes, &line);)
 	{
@@ -140,8 +131,8 @@ tell_hindrances(const HaChange *change, const HaMember *member, const char *chan
 		else if (own.length > 0)
 			printf("%s keeps its own %.*s: remove it there\n", member->name, own.length, own.at);
 	}
-	return ask(change, member, HA_BRING_PENDING_SQL, text, sizeof(text), &ignored) && text[0] != '\0' &&
-		printf("%s needs a restart for %s\n", member->name, text) > 0;
+	return ha_pgconn_value(target_of(change, member), HA_SQL(HA_BRING_PENDING_SQL), text, sizeof(text), &ignored) &&
+		text[0] != '\0' && printf("%s needs a restart for %s\n", member->name, text) > 0;
 }
 
 static bool
@@ -173,20 +164,20 @@ store_or_take_back(const HaChange *change, struct pg_conn *session, const char *
 	static char changes[HA_LEDGER_SIZE];
 	static char back[HA_LEDGER_SIZE];
 	HaUs limit_us = change->reach->limit_us;
-	char answer[16];
 	HaFault why;
-	bool has_room = ask(change, leader_of(change), "SELECT 1", answer, sizeof(answer), &why); /* for a second session */
+	/* for a second session */
+	bool has_room = ha_pgconn_value(target_of(change, leader_of(change)), HA_SQL("SELECT 1"), NULL, 0, &why);
 
-	if (!ha_pgconn_ask_on(session, statement("store", next), answer, sizeof(answer), limit_us, fault))
+	if (!ha_pgconn_value(ha_pgconn_session(session, limit_us), HA_SQL_LITERALS(STORE_SQL, next), NULL, 0, fault))
 		return ha_fault_prefix(fault, "look at pg_haops config history: ");
 	if (!has_room || await_version(change, leader_of(change), ha_ledger_version(next), fault))
 		return true;
 	ha_process_clear_interrupt();
-	if (ask(change, leader_of(change), "SELECT 1", answer, sizeof(answer), &why))
+	if (ha_pgconn_value(target_of(change, leader_of(change)), HA_SQL("SELECT 1"), NULL, 0, &why))
 		return false;
 	find_undoing(next, ha_ledger_version(next), changes);
 	if (ha_ledger_change(next, changes, "taken back by pg_haops", back) <= 0 ||
-		!ha_pgconn_ask_on(session, statement("store", back), answer, sizeof(answer), limit_us, fault))
+		!ha_pgconn_value(ha_pgconn_session(session, limit_us), HA_SQL_LITERALS(STORE_SQL, back), NULL, 0, fault))
 		return false;
 	(void) await_version(change, leader_of(change), ha_ledger_version(back), fault);
 	return ha_fault(fault, NULL, "the change was taken back, for members could not log in with it: %s", why.text);
@@ -196,7 +187,7 @@ static bool
 store(HaChange *change, const char *next, HaSet asked, HaFault *fault)
 {
 	const HaConfig *config = &change->leader->config;
-	struct pg_conn *session = ha_bring_open(&change->reach->contact.key, leader_of(change), fault);
+	struct pg_conn *session = ha_pgconn_open(ha_member_target(&change->reach->contact.key, leader_of(change)), fault);
 	bool ok = session != NULL && store_or_take_back(change, session, next, fault);
 
 	ha_pgconn_close(session);
@@ -224,7 +215,9 @@ nobody_has_settings(const HaChange *change, HaFault *fault)
 		HaFault ignored;
 
 		if ((member->flags & HA_MEMBER_DATA) != 0 && member->id != change->leader->id &&
-			ask(change, member, "SHOW " HA_LEDGER_VERSION, version, sizeof(version), &ignored) && atoi(version) > 0)
+			ha_pgconn_value(target_of(change, member), HA_SQL("SHOW " HA_LEDGER_VERSION), version, sizeof(version),
+							&ignored) &&
+			atoi(version) > 0)
 			return ha_fault(fault,
 							"copy " HA_LEDGER_FILE " from that member's data directory to the leader's, and reload",
 							"%s has version %d of the cluster's settings, and the leader none", member->name,

@@ -8,7 +8,7 @@
 #include "common/path.h"
 #include "common/process.h"
 #include "etcd/store.h"
-#include "settings/bring.h"
+#include "pgtools/member_query.h"
 
 #define AGAIN_US (100 * HA_US_PER_MS)
 
@@ -56,9 +56,9 @@ read_present(HaFault *fault)
 
 	for (int i = 0; i < HA_ETCD_OPTION_COUNT; i++)
 	{
-		if (!ha_bring_ask(&reach.contact.key, ha_config_member(&leader.config, leader.id),
-						  ha_path("SHOW %s", ha_etcd_option_names[i].setting).text, value[i].text,
-						  sizeof(value[i].text), fault))
+		if (!ha_pgconn_value(ha_member_target(&reach.contact.key, ha_config_member(&leader.config, leader.id)),
+							 HA_SQL("SELECT current_setting($1)", ha_etcd_option_names[i].setting), value[i].text,
+							 sizeof(value[i].text), fault))
 			return false;
 		present.value[i] = value[i].text[0] != '\0' ? value[i].text : NULL;
 	}

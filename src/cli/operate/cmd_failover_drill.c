@@ -14,7 +14,7 @@
 #include "cli/operate/switchover.h"
 #include "cli/operate/switchover_check.h"
 #include "common/path.h"
-#include "settings/bring.h"
+#include "pgtools/member_query.h"
 #include "common/clock.h"
 #include "pgtools/login.h"
 #include "common/mac.h"
@@ -118,31 +118,31 @@ log_in(const HaMember *member, char conninfo[sizeof(drill.client[0].conninfo)])
 	return ok;
 }
 
-static bool
-ask_leader(const char *sql, char *text, size_t size, HaFault *fault)
+static HaPgTarget
+leader_target(void)
 {
 	static HaStatus now;
-	Client client;
+	HaPgTarget target = {.limit_us = ASK_US};
 
-	return ha_contact_leader(&given.reach.contact, &now, NULL, given.reach.limit_us, fault) &&
-		(log_in(ha_config_member(&now.config, now.id), client.conninfo) || ha_fault(fault, NULL, "OpenSSL fails")) &&
-		ha_pgconn_ask(client.conninfo, NULL, sql, text, size, ASK_US, fault);
+	if (ha_contact_leader(&given.reach.contact, &now, NULL, given.reach.limit_us, &target.fault) &&
+		!log_in(ha_config_member(&now.config, now.id), target.conninfo))
+		return (HaPgTarget){.fault.text = "OpenSSL fails"};
+	return target;
 }
 
 /* The row is there before the fault: a drill whose command is ended stays "not_tried". */
 static bool
-record(const char *verdict, const char *reason, const char *figures, HaFault *fault)
+record(const char *verdict, const char *reason, int64_t lost, HaFault *fault)
 {
-	char sql[sizeof(HA_SCHEMA_ENTER) + 2 * sizeof(HaPath)];
-	char quoted[sizeof(fault->text)];
-	char answer[64];
+	HaSqlNumber outage_ms = ha_pgconn_number(drill.outage_us / HA_US_PER_MS);
+	HaSqlNumber lost_commits = ha_pgconn_number(lost);
+	bool taken_over = drill.heir != 0;
+	HaSql sql = HA_SQL_LITERALS(HA_SCHEMA_ENTER "; SELECT haops_internal.drill_record($1, $2, $3, $4, $5, $6, $7, $8)",
+								drill.name.text, given.fault, verdict, reason, name_of(drill.before.id),
+								taken_over ? name_of(drill.heir) : NULL, taken_over ? outage_ms.text : NULL,
+								taken_over ? lost_commits.text : NULL);
 
-	snprintf(quoted, sizeof(quoted), "%s", reason);
-	for (char *c = quoted; *c != '\0'; c++)
-		*c = *c == '\'' ? '`' : *c;
-	snprintf(sql, sizeof(sql), HA_SCHEMA_ENTER "; SELECT haops_internal.drill_record('%s', '%s', '%s', '%s', %s)",
-			 drill.name.text, given.fault, verdict, quoted, figures);
-	if (ask_leader(sql, answer, sizeof(answer), fault))
+	if (ha_pgconn_value(leader_target(), sql, NULL, 0, fault))
 		return true;
 	return ha_fault_has_sqlstate(fault, HA_SQLSTATE_OBJECT_IN_USE) &&
 		ha_fault(fault, "try again in ten seconds", "another drill is under way, or was a moment ago");
@@ -153,7 +153,7 @@ record(const char *verdict, const char *reason, const char *figures, HaFault *fa
 static void
 count_commit(HaId id, const HaPgWatch *watch)
 {
-	int64_t number = strtoll(watch->answer, NULL, 10);
+	int64_t number = strtoll(ha_pgconn_text(watch->answer, 0, 0), NULL, 10);
 
 	if ((drill.commits++ > 0 || id != drill.before.id) && watch->answer_us - drill.commit_us > drill.outage_us &&
 		drill.heir == 0)
@@ -177,9 +177,8 @@ count_commit(HaId id, const HaPgWatch *watch)
 static bool
 serve_clients(void)
 {
-	char sql[sizeof(HA_SCHEMA_ENTER) + 128];
+	HaSql sql = HA_SQL_LITERALS(HA_SCHEMA_ENTER "; SELECT haops_internal.drill_commit($1)", drill.name.text);
 
-	snprintf(sql, sizeof(sql), HA_SCHEMA_ENTER "; SELECT haops_internal.drill_commit('%s')", drill.name.text);
 	for (uint32_t i = 0; i < drill.before.config.member_count; i++)
 	{
 		Client *client = &drill.client[i];
@@ -188,7 +187,7 @@ serve_clients(void)
 			continue;
 		ha_pgconn_watch(&client->watch, client->conninfo, sql, client->watch.conn != NULL ? COMMIT_US : REFUSED_US,
 						ASK_US);
-		if (client->watch.answer_us > client->heard_us && client->watch.answer[0] != '\0')
+		if (client->watch.answer_us > client->heard_us && ha_pgconn_text(client->watch.answer, 0, 0)[0] != '\0')
 			count_commit(drill.before.config.member[i].id, &client->watch);
 		client->heard_us = client->watch.answer_us;
 	}
@@ -268,15 +267,17 @@ may_begin(HaFault *fault)
 			return false;
 	}
 	leader = ha_config_member(&drill.before.config, drill.before.id);
-	return ha_bring_ask(key, leader, "SHOW pg_haops.database", drill.database, sizeof(drill.database), fault) &&
-		ha_bring_ask(key, leader,
-					 "SELECT has_database_privilege('" HA_LOGIN_BACKUP
-					 "', current_setting('pg_haops.database'), 'CONNECT')",
-					 answer, sizeof(answer), fault) &&
+	return ha_pgconn_value(ha_member_target(key, leader), HA_SQL("SHOW pg_haops.database"), drill.database,
+						   sizeof(drill.database), fault) &&
+		ha_pgconn_value(ha_member_target(key, leader),
+						HA_SQL("SELECT has_database_privilege('" HA_LOGIN_BACKUP
+							   "', current_setting('pg_haops.database'), 'CONNECT')"),
+						answer, sizeof(answer), fault) &&
 		(answer[0] == 't' ||
 		 ha_fault(fault, "GRANT CONNECT on that database TO " HA_LOGIN_BACKUP,
 				  "the drill's clients may not connect to the database %s", drill.database)) &&
-		ask_leader("SELECT 1 FROM pg_extension WHERE extname = 'pg_haops'", answer, sizeof(answer), fault) &&
+		ha_pgconn_value(leader_target(), HA_SQL("SELECT 1 FROM pg_extension WHERE extname = 'pg_haops'"), answer,
+						sizeof(answer), fault) &&
 		(answer[0] != '\0' ||
 		 ha_fault(fault, "run CREATE EXTENSION pg_haops there", "the database %s has no table for drills",
 				  drill.database));
@@ -367,16 +368,11 @@ finish(bool recovered, HaFault *fault)
 {
 	int64_t lost = drill.heir != 0 && drill.old_last >= drill.heir_first ? drill.old_last - drill.heir_first + 1 : 0;
 	bool passed = judge(lost, fault) && recovered;
-	HaPath figures = ha_path("'%s', NULL, NULL, NULL", name_of(drill.before.id));
 	HaFault later = {.text = ""};
 
 	if (drill.heir != 0)
-	{
 		printf("%s took over: no writes for %" PRId64 " ms, %" PRId64 " of the drill's commits lost\n",
 			   name_of(drill.heir), drill.outage_us / HA_US_PER_MS, lost);
-		figures = ha_path("'%s', '%s', %" PRId64 ", %" PRId64, name_of(drill.before.id), name_of(drill.heir),
-						  drill.outage_us / HA_US_PER_MS, lost);
-	}
 	if (passed && !given.stay)
 		passed = give_back(fault);
 	if (ha_process_interrupted() || (passed && drill.stalled))
@@ -385,7 +381,7 @@ finish(bool recovered, HaFault *fault)
 				 ha_process_interrupted() ? "interrupted" : "this program stood still, so the outage is not known");
 		return ha_command_fail(&command, fault);
 	}
-	if (!record(passed ? "passed" : "failed", passed ? "" : fault->text, figures.text, &later))
+	if (!record(passed ? "passed" : "failed", passed ? "" : fault->text, lost, &later))
 	{
 		ha_fault_prefix(&later, "the result is not in haops.drills: ");
 		ha_command_warn(&later);
@@ -412,9 +408,8 @@ run(void)
 		return ha_command_fail(&command, &fault);
 	ha_switchover_await_voices(&given.reach, &drill.before.config);
 	drill.name = ha_moment_id(ha_clock_wall_us());
-	begun = record("not_tried", "it has not come to its end",
-				   ha_path("'%s', NULL, NULL, NULL", name_of(drill.before.id)).text, &fault) &&
-		begin_clients(&fault) && break_leader(&fault);
+	begun = record("not_tried", "it has not come to its end", 0, &fault) && begin_clients(&fault) &&
+		break_leader(&fault);
 	recovered = begun && await_recovery(&fault);
 	for (int i = 0; i < HA_MEMBERS_MAX; i++)
 		ha_pgconn_unwatch(&drill.client[i].watch);

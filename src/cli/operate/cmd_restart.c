@@ -275,7 +275,8 @@ is_due(const HaMember *member)
 		return ha_set_has(chosen, member->id);
 	if (!pending || raised(member)[0] != '\0')
 		return true;
-	if (ha_bring_ask(&reach.contact.key, member, HA_BRING_PENDING_SQL, names, sizeof(names), &ignored))
+	if (ha_pgconn_value(ha_member_target(&reach.contact.key, member), HA_SQL(HA_BRING_PENDING_SQL), names,
+						sizeof(names), &ignored))
 		return names[0] != '\0';
 	if (!ha_members_row(&leader, member).delayed)
 		return true;
@@ -307,7 +308,8 @@ hand_over(const HaConfig *config, HaFault *fault)
 						"without %s there are too few synchronous standbys, and no writes", old->name);
 	closed = raised(heir)[0] != '\0';
 	if (closed &&
-		ha_bring_ask(&reach.contact.key, old, "SELECT min(gid) FROM pg_prepared_xacts", gid, sizeof(gid), &ignored) &&
+		ha_pgconn_value(ha_member_target(&reach.contact.key, old), HA_SQL("SELECT min(gid) FROM pg_prepared_xacts"),
+						gid, sizeof(gid), &ignored) &&
 		gid[0] != '\0')
 		return ha_fault(fault, "run this again when that transaction has ended",
 						"a lower limit may have no room for prepared transaction \"%s\"", gid);
@@ -368,8 +370,8 @@ roll(HaFault *fault)
 		  ha_switchover_check_archive(&reach, &leader, fault)))
 		return ha_fault_prefix(fault, "no member is stopped: ");
 	if (due &&
-		ha_bring_ask(&reach.contact.key, ha_config_member(&config, first), HA_UNLOGGED_DATABASES_SQL, names,
-					 sizeof(names), &ignored) &&
+		ha_pgconn_value(ha_member_target(&reach.contact.key, ha_config_member(&config, first)),
+						HA_SQL(HA_UNLOGGED_DATABASES_SQL), names, sizeof(names), &ignored) &&
 		names[0] != '\0')
 		ha_command_say("warning: the leader will change, and " HA_UNLOGGED_WARNING);
 	if (only_check)
@@ -391,7 +393,8 @@ roll(HaFault *fault)
 							"%s still runs with a higher %s than is configured", config.member[i].name,
 							raised(&config.member[i]));
 		if ((config.member[i].flags & HA_MEMBER_DATA) != 0 &&
-			ha_bring_ask(&reach.contact.key, &config.member[i], HA_BRING_PENDING_SQL, names, sizeof(names), &ignored) &&
+			ha_pgconn_value(ha_member_target(&reach.contact.key, &config.member[i]), HA_SQL(HA_BRING_PENDING_SQL),
+							names, sizeof(names), &ignored) &&
 			names[0] != '\0')
 			return ha_fault(fault, "pg_haops config diff shows what overrides it",
 							"%s has restarted, and %s still waits", config.member[i].name, names);

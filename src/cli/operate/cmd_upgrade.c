@@ -9,7 +9,7 @@
 #include "cli/machine.h"
 #include "cli/operate/restart.h"
 #include "cli/versions.h"
-#include "settings/bring.h"
+#include "pgtools/member_query.h"
 #include "upgrade/legacy_files.h"
 #include "pgtools/login.h"
 #include "common/process.h"
@@ -81,7 +81,8 @@ check_installed(const HaMember *member, HaFault *fault)
 {
 	char installed[HA_STATUS_SOFTWARE_SIZE];
 
-	if (!ha_bring_ask(&reach.contact.key, member, INSTALLED_SQL, installed, sizeof(installed), fault))
+	if (!ha_pgconn_value(ha_member_target(&reach.contact.key, member), HA_SQL(INSTALLED_SQL), installed,
+						 sizeof(installed), fault))
 		return false;
 	ha_fault_clean(installed);
 	return strcmp(installed, HA_VERSION) == 0 ||
@@ -163,9 +164,9 @@ show_other_services(void)
 			printf("witness %s %s%s: install " HA_VERSION " there and restart it\n", member->name,
 				   version[0] != '\0' ? "still runs " : "does not answer", version);
 	}
-	if (ha_bring_ask(&reach.contact.key, ha_config_member(&leader.config, leader.id),
-					 "SELECT 1 FROM pg_replication_slots WHERE slot_name = '" HA_LOGIN_BACKUP "'", slot, sizeof(slot),
-					 &(HaFault){0}) &&
+	if (ha_pgconn_value(ha_member_target(&reach.contact.key, ha_config_member(&leader.config, leader.id)),
+						HA_SQL("SELECT 1 FROM pg_replication_slots WHERE slot_name = '" HA_LOGIN_BACKUP "'"), slot,
+						sizeof(slot), &(HaFault){0}) &&
 		slot[0] != '\0')
 		printf("restart the backup server with " HA_VERSION ", if you have not yet\n");
 }
@@ -191,9 +192,10 @@ await_login(HaFault *fault)
 
 	for (int waited_s = 0; ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault); waited_s++)
 	{
-		if (ha_status_opens(&leader) ? ha_contact_tell_opening(&leader, fault) :
-									   ha_bring_ask(&reach.contact.key, ha_config_member(&leader.config, leader.id),
-													"SELECT 1", answer, sizeof(answer), fault))
+		if (ha_status_opens(&leader) ?
+				ha_contact_tell_opening(&leader, fault) :
+				ha_pgconn_value(ha_member_target(&reach.contact.key, ha_config_member(&leader.config, leader.id)),
+								HA_SQL("SELECT 1"), answer, sizeof(answer), fault))
 			return true;
 		if (waited_s == 0)
 			ha_command_say("waiting for the leader to take writes and logins");
@@ -237,9 +239,10 @@ update_databases(HaFault *fault)
 /* ---- A server outside a cluster ---- */
 
 static bool
-ask_server(const char *sql, char answer[HA_STATUS_SOFTWARE_SIZE], HaFault *fault)
+read_value(const char *sql, char answer[HA_STATUS_SOFTWARE_SIZE], HaFault *fault)
 {
-	if (!ha_databases_ask(&reach, NULL, sql, answer, HA_STATUS_SOFTWARE_SIZE, reach.limit_us, fault))
+	if (!ha_pgconn_value(ha_databases_target(&reach, NULL, NULL, "pg_haops"), HA_SQL(sql), answer,
+						 HA_STATUS_SOFTWARE_SIZE, fault))
 		return false;
 	ha_fault_clean(answer);
 	return true;
@@ -251,17 +254,17 @@ check_server(HaFault *fault)
 {
 	char answer[HA_STATUS_SOFTWARE_SIZE];
 
-	if (!ask_server("SHOW is_superuser", answer, fault))
+	if (!read_value("SHOW is_superuser", answer, fault))
 		return false;
 	if (strcmp(answer, "on") != 0)
 		return ha_fault(fault, "name one in PGUSER", "only a superuser can update the extension");
-	if (!ask_server(INSTALLED_SQL, answer, fault))
+	if (!read_value(INSTALLED_SQL, answer, fault))
 		return false;
 	if (strcmp(answer, HA_VERSION) != 0)
 		return ha_fault(fault, "install the same version for this server's PostgreSQL, then run this again",
 						"this program is pg_haops " HA_VERSION ", but the server has %s installed",
 						answer[0] != '\0' ? answer : "no version");
-	if (!ask_server(RUNNING_SQL, answer, fault))
+	if (!read_value(RUNNING_SQL, answer, fault))
 		return false;
 	if (answer[0] == '\0' || strcmp(answer, HA_VERSION) == 0)
 		return true;
@@ -276,7 +279,7 @@ upgrade_standalone(HaFault *fault)
 {
 	char in_recovery[HA_STATUS_SOFTWARE_SIZE];
 
-	if (!check_server(fault) || !ask_server("SELECT pg_is_in_recovery()", in_recovery, fault))
+	if (!check_server(fault) || !read_value("SELECT pg_is_in_recovery()", in_recovery, fault))
 		return false;
 	if (in_recovery[0] == 't')
 		return puts("this server is a standby: run \"pg_haops upgrade\" on its primary to update the extension") >= 0;

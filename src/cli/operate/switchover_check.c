@@ -43,9 +43,12 @@ check_plugins(HaReach *reach, const HaStatus *leader, const HaMember *target, Ha
 	char allowed[4096];
 	HaFault ignored;
 
-	if (self == NULL || !ha_bring_ask(&reach->contact.key, self, PLUGINS_USED_SQL, used, sizeof(used), &ignored) ||
+	if (self == NULL ||
+		!ha_pgconn_value(ha_member_target(&reach->contact.key, self), HA_SQL(PLUGINS_USED_SQL), used, sizeof(used),
+						 &ignored) ||
 		used[0] == '\0' ||
-		!ha_bring_ask(&reach->contact.key, target, PLUGINS_ALLOWED_SQL, allowed, sizeof(allowed), &ignored))
+		!ha_pgconn_value(ha_member_target(&reach->contact.key, target), HA_SQL(PLUGINS_ALLOWED_SQL), allowed,
+						 sizeof(allowed), &ignored))
 		return true;
 	for (char *rest = used, *plugin; (plugin = strsep(&rest, ",")) != NULL;)
 	{
@@ -62,17 +65,18 @@ static bool
 check_clients(HaReach *reach, const HaStatus *leader, const HaMember *target, HaFault *fault)
 {
 	static char logins[LOGINS_SIZE];
-	static char sql[LOGINS_SIZE + sizeof(HA_LOGIN_TRY_SQL)];
 	const HaMember *self = ha_config_member(&leader->config, leader->id);
 	char refusal[HA_EVENT_TEXT_SIZE];
 	HaFault ignored;
 
 	if (self == NULL ||
-		!ha_bring_ask(&reach->contact.key, self, "SHOW pg_haops.shown_logins", logins, sizeof(logins), &ignored) ||
+		!ha_pgconn_value(ha_member_target(&reach->contact.key, self), HA_SQL("SHOW pg_haops.shown_logins"), logins,
+						 sizeof(logins), &ignored) ||
 		logins[strspn(logins, "0123456789abcdef")] != '\0')
 		return true;
-	snprintf(sql, sizeof(sql), HA_LOGIN_TRY_SQL, logins);
-	return !ha_bring_ask(&reach->contact.key, target, sql, refusal, sizeof(refusal), &ignored) || refusal[0] == '\0' ||
+	return !ha_pgconn_value(ha_member_target(&reach->contact.key, target), HA_SQL_LITERALS(HA_LOGIN_TRY_SQL, logins),
+							refusal, sizeof(refusal), &ignored) ||
+		refusal[0] == '\0' ||
 		ha_fault(fault, "fix the configuration on that member, then reload it", "%s could not take over: %s",
 				 target->name, refusal);
 }
@@ -82,11 +86,10 @@ bool
 ha_switchover_check_target(HaReach *reach, const HaStatus *leader, const HaMember *target, HaFault *fault)
 {
 	const HaMemberLogin login = {&reach->contact.key, target, "pg_haops switchover", .limit_us = SQL_LIMIT_US};
-	char text[16];
 	HaFault said = {.text = ""};
 
 	if (target != NULL)
-		(void) ha_member_query(&login, "SELECT 1", text, sizeof(text), &said);
+		(void) ha_pgconn_value(ha_member_login(&login), HA_SQL("SELECT 1"), NULL, 0, &said);
 	if (target != NULL && reach->is_local && ha_reach_wal_refused(reach, target, said.text[0] == '\0', fault))
 		return false;
 	if (target != NULL && said.text[0] == '\0')
@@ -118,7 +121,8 @@ ha_switchover_check_majority(HaReach *reach, const HaStatus *leader, HaFault *fa
 	bool standbys = ha_set_count(others & ha_config_sync_candidates(config)) - 1 >= (int) config->k_min;
 
 	if ((majority && standbys) ||
-		!ha_bring_ask(&reach->contact.key, self, HA_BRING_PENDING_SQL, names, sizeof(names), &ignored) ||
+		!ha_pgconn_value(ha_member_target(&reach->contact.key, self), HA_SQL(HA_BRING_PENDING_SQL), names,
+						 sizeof(names), &ignored) ||
 		names[0] == '\0')
 		return true;
 	return ha_fault(fault,
@@ -126,6 +130,18 @@ ha_switchover_check_majority(HaReach *reach, const HaStatus *leader, HaFault *fa
 							   "start the members that are down, or revert the setting",
 					"there %s without %s, and it would restart with an untried %s",
 					majority ? "are too few synchronous standbys" : "is no majority", self->name, names);
+}
+
+/* This function returns how many files wait for the archive; 0 if they are few enough, or the leader does not say. */
+static long
+archive_backlog(const HaReach *reach, const HaMember *leader)
+{
+	PGresult *result = ha_pgconn_query(ha_member_target(&reach->contact.key, leader), HA_SQL(BACKLOG_SQL),
+									   &(HaFault){0});
+	long waiting = atol(ha_pgconn_text(result, 0, 1)) > 0 ? atol(ha_pgconn_text(result, 0, 0)) : 0;
+
+	PQclear(result);
+	return waiting;
 }
 
 bool
@@ -136,13 +152,8 @@ ha_switchover_check_archive(HaReach *reach, const HaStatus *leader, HaFault *fau
 	HaUs fewer_us = began_us;
 	long fewest = 0;
 	long waiting;
-	long beyond;
-	char answer[64];
-	HaFault ignored;
 
-	while (!reach->skips_archive &&
-		   ha_bring_ask(&reach->contact.key, self, BACKLOG_SQL, answer, sizeof(answer), &ignored) &&
-		   sscanf(answer, "%ld %ld", &waiting, &beyond) == 2 && beyond > 0)
+	while (!reach->skips_archive && (waiting = archive_backlog(reach, self)) > 0)
 	{
 		HaUs now_us = ha_clock_now().mono_us;
 

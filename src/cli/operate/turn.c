@@ -2,7 +2,7 @@
  * turn.c: see turn.h.
  */
 #include "cli/operate/turn.h"
-#include "settings/bring.h"
+#include "pgtools/member_query.h"
 #include "pgtools/login.h"
 #include "pgtools/pgconn.h"
 #include "status/pure/members.h"
@@ -16,20 +16,20 @@ ha_turn_take(const HaReach *reach, const HaMember *leader, HaFault *fault)
 	static struct pg_conn *session;
 	char other[128];
 
-	if (!ha_pgconn_ask_on(session, "SELECT 1 WHERE NOT pg_is_in_recovery()", other, sizeof(other), reach->limit_us,
-						  fault) ||
+	if (!ha_pgconn_value(ha_pgconn_session(session, reach->limit_us), HA_SQL("SELECT 1 WHERE NOT pg_is_in_recovery()"),
+						 other, sizeof(other), fault) ||
 		other[0] == '\0')
 	{
 		ha_pgconn_close(session);
-		session = ha_bring_open(&reach->contact.key, leader, fault);
+		session = ha_pgconn_open(ha_member_target(&reach->contact.key, leader), fault);
 	}
-	if (!ha_pgconn_ask_on(
-			session,
-			"SET application_name = '" TURN_NAME "'; SET tcp_keepalives_idle = 20; SET idle_session_timeout = 0;"
-			" SELECT format('%s, in process %s of the leader', host(client_addr), pid) FROM pg_stat_activity"
-			" WHERE application_name = '" TURN_NAME "' AND pid <> pg_backend_pid()"
-			" AND usename IN ('" HA_LOGIN_ROLE "', '" HA_LOGIN_ROLE_2 "') LIMIT 1",
-			other, sizeof(other), reach->limit_us, fault))
+	if (!ha_pgconn_value(
+			ha_pgconn_session(session, reach->limit_us),
+			HA_SQL("SET application_name = '" TURN_NAME "'; SET tcp_keepalives_idle = 20; SET idle_session_timeout = 0;"
+				   " SELECT format('%s, in process %s of the leader', host(client_addr), pid) FROM pg_stat_activity"
+				   " WHERE application_name = '" TURN_NAME "' AND pid <> pg_backend_pid()"
+				   " AND usename IN ('" HA_LOGIN_ROLE "', '" HA_LOGIN_ROLE_2 "') LIMIT 1"),
+			other, sizeof(other), fault))
 		return false;
 	ha_fault_clean(other);
 	return other[0] == '\0' ||

@@ -11,7 +11,7 @@
 
 #include "cli/commands.h"
 #include "cli/reach.h"
-#include "settings/bring.h"
+#include "pgtools/member_query.h"
 #include "member/moved.h"
 #include "member/engine/seal.h"
 #include "settings/settings.h"
@@ -106,9 +106,7 @@ change(HaConfig *config, HaSet *moved, HaFault *fault)
 static bool
 lets_in(const HaReach *reach, const HaMember *member)
 {
-	char answer[8];
-
-	return ha_bring_ask(&reach->contact.key, member, "SELECT 1", answer, sizeof(answer), &(HaFault){0});
+	return ha_pgconn_value(ha_member_target(&reach->contact.key, member), HA_SQL("SELECT 1"), NULL, 0, &(HaFault){0});
 }
 
 /*

@@ -79,8 +79,8 @@ install(HaFault *fault)
 
 	if (!reach.is_standalone && !find_leader(fault))
 		return false;
-	if (!ha_databases_ask(&reach, ha_config_member(&leader.config, leader.id), SERVER_SQL, facts, sizeof(facts),
-						  reach.limit_us, fault))
+	if (!ha_pgconn_value(ha_databases_target(&reach, ha_config_member(&leader.config, leader.id), NULL, "pg_haops"),
+						 HA_SQL(SERVER_SQL), facts, sizeof(facts), fault))
 		return false;
 	if (facts[IS_STANDBY] == 't')
 		return ha_fault(fault, "run this on the primary", "the server is a standby");

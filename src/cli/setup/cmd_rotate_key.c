@@ -142,25 +142,22 @@ all_answer(const Change *change, const HaKey *present, HaFault *fault)
 
 /* ---- Logging in by a key ---- */
 
-static bool
-ask_as(const HaKey *key, const HaMember *member, const char *query, char text[16], HaFault *fault)
+static HaPgTarget
+login_by(const HaKey *key, const HaMember *member)
 {
-	const HaMemberLogin login = {key, member, "pg_haops rotate-key", .limit_us = ASK_US};
-
-	return ha_member_query(&login, query, text, 16, fault);
+	return ha_member_login(&(HaMemberLogin){key, member, "pg_haops rotate-key", .limit_us = ASK_US});
 }
 
 /* Why does a member not take the new password? It gets the role by its replay. */
 static bool
 not_let_in(const Change *change, const HaMember *member, HaFault *fault)
 {
+	HaSql query = HA_SQL("SELECT count(*) FROM pg_roles WHERE rolname = $1 AND rolcanlogin",
+						 ha_login_role(&change->next));
 	HaFault ignored;
-	char query[128];
 	char text[16];
 
-	snprintf(query, sizeof(query), "SELECT count(*) FROM pg_roles WHERE rolname = '%s' AND rolcanlogin",
-			 ha_login_role(&change->next));
-	if (ask_as(&change->old, member, query, text, &ignored) && strcmp(text, "0") == 0)
+	if (ha_pgconn_value(login_by(&change->old, member), query, text, sizeof(text), &ignored) && strcmp(text, "0") == 0)
 		return ha_fault(fault,
 						"the old key is still in use; a standby must replay (a pause, recovery_min_apply_delay), "
 						"the leader needs a free slot in max_worker_processes; then run pg_haops rotate-key again",
@@ -189,7 +186,8 @@ await_login(const Change *change, bool in, HaFault *fault)
 	{
 		const HaMember *member = &config->member[i];
 
-		while (is_awaited(change, member) && ask_as(key, member, "SELECT 1", text, fault) != in)
+		while (is_awaited(change, member) &&
+			   ha_pgconn_value(login_by(key, member), HA_SQL("SELECT 1"), text, sizeof(text), fault) != in)
 		{
 			if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
 			{
@@ -207,12 +205,11 @@ static bool
 await_end(const Change *change, const HaMember *member, HaUs limit_us, HaFault *fault)
 {
 	HaUs until_us = ha_clock_now().mono_us + limit_us;
-	char query[128];
+	HaSql query = HA_SQL("SELECT count(*) FROM pg_stat_activity WHERE usename = $1", ha_login_role(&change->old));
 	char text[16];
 
-	snprintf(query, sizeof(query), "SELECT count(*) FROM pg_stat_activity WHERE usename = '%s'",
-			 ha_login_role(&change->old));
-	while (!ask_as(&change->next, member, query, text, fault) || strcmp(text, "0") != 0)
+	while (!ha_pgconn_value(login_by(&change->next, member), query, text, sizeof(text), fault) ||
+		   strcmp(text, "0") != 0)
 	{
 		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
 			return ha_fault(fault, NULL, "somebody is still logged in on %s by the old password", member->name);

@@ -225,6 +225,19 @@ clone_job(HaJoin *join)
 	return clone;
 }
 
+static bool
+note_leaders_duties(HaJoin *join, const HaClone *clone, HaFault *fault)
+{
+	PGresult *result = ha_pgconn_query(ha_member_target(clone->key, clone->leader), HA_SQL(HA_SETTINGS_DOES_SQL),
+									   fault);
+	bool ok = result != NULL;
+
+	join->leader_archives = ha_pgconn_is_true(result, 0, 0);
+	join->leader_subscribes = ha_pgconn_is_true(result, 0, 1);
+	PQclear(result);
+	return ok;
+}
+
 /* Nothing is stopped or moved for a cluster that can't be reached, or that refuses the name. */
 static bool
 look(HaJoin *join, HaFault *fault)
@@ -257,7 +270,7 @@ look(HaJoin *join, HaFault *fault)
 			ha_settings_check_address(&join->local, &join->wishes, ha_command_teller(), fault) &&
 			ha_newcomer_can_be_adopted(&join->local, &join->leader, clone.key, join->member.priority > 0,
 									   &join->control, fault) &&
-			ha_bring_ask(clone.key, clone.leader, HA_SETTINGS_DOES_SQL, join->does, sizeof(join->does), fault);
+			note_leaders_duties(join, &clone, fault);
 	if (!ha_bring_check(&join->places, fault) ||
 		(join->given->replace &&
 		 !(ha_vacate(&join->vacated, &join->places, join->given->wal != NULL, fault) &&
@@ -379,8 +392,9 @@ drop_addresses(HaJoin *join, HaFault *fault)
 {
 	char of_leader[HA_PGDATA_VALUE_SIZE];
 
-	return ha_bring_ask(&join->contact.key, ha_config_member(&join->leader.config, join->leader.id),
-						"SHOW listen_addresses", of_leader, sizeof(of_leader), fault) &&
+	return ha_pgconn_value(ha_member_target(&join->contact.key,
+											ha_config_member(&join->leader.config, join->leader.id)),
+						   HA_SQL("SHOW listen_addresses"), of_leader, sizeof(of_leader), fault) &&
 		ha_settings_drop_addresses(&join->local, &join->wishes, of_leader, ha_command_teller(), fault);
 }
 
@@ -390,7 +404,7 @@ tell_kept(const HaJoin *join)
 	char mode[HA_PGDATA_VALUE_SIZE];
 
 	keep_adopted_slots(&join->local);
-	if (join->does[0] == 't' && ha_local_setting_if_known(&join->local, "archive_mode", mode, &(HaFault){0}) &&
+	if (join->leader_archives && ha_local_setting_if_known(&join->local, "archive_mode", mode, &(HaFault){0}) &&
 		strcmp(mode, "off") == 0)
 		ha_command_say("the leader archives its WAL, and this server would not when it leads: set that up here");
 	ha_command_say("it keeps its own settings: pg_haops config diff compares them with the leader's");
@@ -441,7 +455,7 @@ write_all(HaJoin *join, HaFault *fault)
 		ha_settings_write(&join->local, &join->control, &join->wishes, fault) &&
 		(join->given->adopt || drop_addresses(join, fault)) &&
 		(!join->given->adopt ||
-		 ha_settings_end_silence(&join->local, join->does[0] == 't', join->does[2] == 't', fault));
+		 ha_settings_end_silence(&join->local, join->leader_archives, join->leader_subscribes, fault));
 	ha_settings_tell_overridden(&join->local, &join->wishes, ha_command_teller());
 	if (ok && join->given->adopt)
 		tell_kept(join);

@@ -53,7 +53,8 @@ typedef struct HaJoin
 	HaVacated vacated;
 	bool added;
 	char cluster[HA_NAME_SIZE]; /* its name */
-	char does[8];				/* the answer to HA_SETTINGS_DOES_SQL */
+	bool leader_archives;
+	bool leader_subscribes;
 	HaClone copy;				/* the one that was made */
 	bool existed;				/* the directory, empty, before it */
 	bool copied;

@@ -248,8 +248,9 @@ check_hooks(HaReach *reach, const HaMember *member, HaFindings *findings)
 {
 	char hook[64];
 
-	if (ha_bring_ask(&reach->contact.key, member, "SELECT current_setting('pg_haops.shown_failing_hook', true)", hook,
-					 sizeof(hook), &(HaFault){0}) &&
+	if (ha_pgconn_value(ha_member_target(&reach->contact.key, member),
+						HA_SQL("SELECT current_setting('pg_haops.shown_failing_hook', true)"), hook, sizeof(hook),
+						&(HaFault){0}) &&
 		hook[0] != '\0')
 		ha_findings_add(findings, HA_FINDING_WARN,
 						"check that member's log, and which node holds what the hook manages",
@@ -269,7 +270,8 @@ ask_channels(HaReach *reach, const Answers *answers, HaFindings *findings)
 		const HaMember *member = &config->member[i];
 
 		if (ha_set_has(answers->answered, member->id) && has_server(&answers->of[member->id]) &&
-			ha_bring_ask(&reach->contact.key, member, "SHOW pg_haops.shown_channels", all[i], CHANNELS_SIZE, &ignored))
+			ha_pgconn_value(ha_member_target(&reach->contact.key, member), HA_SQL("SHOW pg_haops.shown_channels"),
+							all[i], CHANNELS_SIZE, &ignored))
 			asked |= ha_set_of(member->id);
 		else
 			all[i][0] = '\0';

@@ -31,17 +31,17 @@ check_home(const HaReach *reach, const HaMember *leader, HaFindings *findings)
 {
 	char home[HA_DATABASE_NAME_SIZE];
 	char version[HA_STATUS_SOFTWARE_SIZE];
-	struct pg_conn *conn;
+	HaPgTarget target;
 
-	if (!ha_databases_ask(reach, leader, HA_SCHEMA_HOME_SQL, home, sizeof(home), reach->limit_us, &(HaFault){0}))
+	if (!ha_pgconn_value(ha_databases_target(reach, leader, NULL, "pg_haops"), HA_SQL(HA_SCHEMA_HOME_SQL), home,
+						 sizeof(home), &(HaFault){0}))
 		return;
-	conn = ha_databases_connect(reach, leader, home, "pg_haops doctor", &(HaFault){0});
+	target = ha_databases_target(reach, leader, home, "pg_haops doctor");
 	ha_databases_clean(home);
-	if (ha_pgconn_ask_on(conn, HA_SCHEMA_VERSION_SQL, version, sizeof(version), reach->limit_us, &(HaFault){0}) &&
+	if (ha_pgconn_value(target, HA_SQL(HA_SCHEMA_VERSION_SQL), version, sizeof(version), &(HaFault){0}) &&
 		version[0] == '\0')
 		ha_findings_add(findings, HA_FINDING_WARN, "run CREATE EXTENSION pg_haops in that database",
 						"no alert rule runs, because database %s lacks the extension", home);
-	ha_pgconn_close(conn);
 }
 
 void

@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/databases.h"
 #include "cli/status/findings.h"
 #include "cli/unlogged_warning.h"
+#include "common/path.h"
 #include "common/pure/foreign_message.h"
 #include "pgtools/member_query.h"
 #include "settings/bring.h"
@@ -66,13 +68,15 @@ ask_questions(HaReach *reach, const HaMember *member, HaFindings *findings)
 {
 	for (size_t i = 0; i < sizeof(questions) / sizeof(questions[0]); i++)
 	{
-		char answer[256];
-		HaFault ignored;
+		PGresult *result = ha_pgconn_query(ha_member_target(&reach->contact.key, member), HA_SQL(questions[i].query),
+										   &(HaFault){0});
+		HaPath answer = ha_path("%.255s", ha_pgconn_text(result, 0, 0));
 
-		if (ha_bring_ask(&reach->contact.key, member, questions[i].query, answer, sizeof(answer), &ignored) &&
-			answer[0] != '\0')
+		PQclear(result);
+		ha_databases_clean(answer.text);
+		if (answer.text[0] != '\0')
 			ha_findings_add(findings, HA_FINDING_WARN, questions[i].remedy, "%s %s %s", member->name,
-							questions[i].words, answer);
+							questions[i].words, answer.text);
 	}
 }
 
@@ -82,8 +86,9 @@ ha_doctor_server(HaReach *reach, const HaMember *member, bool answered, HaFindin
 	const HaMemberLogin login = {&reach->contact.key, member, "pg_haops doctor", .limit_us = SQL_LIMIT_US};
 	char text[256];
 	HaFault fault = {.text = ""};
-	struct pg_conn *conn = ha_member_connect(&login, &fault); /* not from the pool: this checks a new login */
-	bool ok = ha_pgconn_ask_on(conn, "SHOW server_version", text, sizeof(text), SQL_LIMIT_US, &fault);
+	PGconn *conn = ha_pgconn_open(ha_member_login(&login), &fault); /* not from the pool: this checks a new login */
+	bool ok = ha_pgconn_value(ha_pgconn_session(conn, SQL_LIMIT_US), HA_SQL("SHOW server_version"), text, sizeof(text),
+							  &fault);
 
 	ha_pgconn_close(conn);
 	if (!answered)
@@ -125,7 +130,8 @@ ha_doctor_health_checks(HaReach *reach, const HaConfig *config, HaSet answered, 
 		HaFault ignored;
 
 		if (!(member->flags & HA_MEMBER_DATA) || !ha_set_has(answered, member->id) ||
-			!ha_bring_ask(&reach->contact.key, member, "SHOW pg_haops.web_address", address, sizeof(address), &ignored))
+			!ha_pgconn_value(ha_member_target(&reach->contact.key, member), HA_SQL("SHOW pg_haops.web_address"),
+							 address, sizeof(address), &ignored))
 			continue;
 		serves = address[0] != '\0' ? member : serves;
 		lacking |= address[0] == '\0' && member->priority > 0 ? ha_set_of(member->id) : 0;

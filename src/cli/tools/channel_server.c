@@ -15,14 +15,16 @@
 static char reply[2 * HA_CHANNEL_FILE_MAX + 16];
 
 static bool
-ask(const HaChannelServer *server, const char *verb, const char *name, const char *data, HaFault *fault)
+request(const HaChannelServer *server, const char *verb, const char *name, const char *data, HaFault *fault)
 {
-	static char sql[2 * HA_CHANNEL_FILE_MAX + 128];
+	static char words[2 * HA_CHANNEL_FILE_MAX + 128];
 	HaUs limit_us = server->limit_us + (strcmp(verb, "test") == 0 ? HA_CHANNEL_TEST_LIMIT_US : 0);
 
-	snprintf(sql, sizeof(sql), "SET " HA_CHANNEL_REQUEST " = '%s %s %s'", verb, name, data);
-	return (ha_pgconn_ask_on(server->conn, sql, reply, sizeof(reply), server->limit_us, fault) &&
-			ha_pgconn_ask_on(server->conn, HA_CHANNEL_REPLY_SQL, reply, sizeof(reply), limit_us, fault)) ||
+	snprintf(words, sizeof(words), "%s %s %s", verb, name, data);
+	return (ha_pgconn_value(ha_pgconn_session(server->conn, server->limit_us),
+							HA_SQL_LITERALS("SET " HA_CHANNEL_REQUEST " = $1", words), NULL, 0, fault) &&
+			ha_pgconn_value(ha_pgconn_session(server->conn, limit_us), HA_SQL(HA_CHANNEL_REPLY_SQL), reply,
+							sizeof(reply), fault)) ||
 		ha_fault_prefix(fault, "%s: ", server->name);
 }
 
@@ -37,15 +39,16 @@ ha_channel_server_open(HaChannelServer *server, const HaReach *reach, const HaMe
 {
 	server->name = member != NULL ? member->name : "this server";
 	server->limit_us = reach->limit_us;
-	server->conn = ha_databases_connect(reach, member, NULL, "pg_haops channel", fault);
-	if (!ha_pgconn_ask_on(server->conn, KNOWS_SQL, reply, sizeof(reply), server->limit_us, fault))
+	server->conn = ha_pgconn_open(ha_databases_target(reach, member, NULL, "pg_haops channel"), fault);
+	if (!ha_pgconn_value(ha_pgconn_session(server->conn, server->limit_us), HA_SQL(KNOWS_SQL), reply, sizeof(reply),
+						 fault))
 		ha_fault_prefix(fault, "%s: ", server->name);
 	else if (reply[0] != 't' && member != NULL)
 		ha_fault(fault, NULL, "%s runs an older pg_haops: see pg_haops upgrade", server->name);
 	else if (reply[0] != 't')
 		ha_fault(fault, "list pg_haops in shared_preload_libraries, and restart it",
 				 "the server has not loaded this version of pg_haops");
-	else if (ask(server, "list", "", "", fault))
+	else if (request(server, "list", "", "", fault))
 	{
 		snprintf(server->list, sizeof(server->list), "%.*s", (int) sizeof(server->list) - 1, reply);
 		return true;
@@ -57,7 +60,7 @@ ha_channel_server_open(HaChannelServer *server, const HaReach *reach, const HaMe
 bool
 ha_channel_server_read(const HaChannelServer *server, const char *name, HaChannelFile *file, HaFault *fault)
 {
-	if (!ask(server, "read", name, "", fault))
+	if (!request(server, "read", name, "", fault))
 		return false;
 	file->exists = reply[0] == '+';
 	file->length = strnlen(reply, (size_t) 2 * HA_CHANNEL_FILE_MAX) / 2;
@@ -73,21 +76,21 @@ ha_channel_server_write(const HaChannelServer *server, const char *name, const H
 	char data[2 * HA_CHANNEL_FILE_MAX + 1] = "";
 
 	if (!file->exists)
-		return ask(server, "remove", name, "", fault);
-	if (!ask(server, "pad", "", "", fault))
+		return request(server, "remove", name, "", fault);
+	if (!request(server, "pad", "", "", fault))
 		return false;
 	if (strlen(reply) < 2 * file->length)
 		return ha_fault(fault, NULL, "%s sent no pad to encrypt the file with", server->name);
 	for (size_t i = 0; i < file->length; i++)
 		snprintf(data + 2 * i, 3, "%02x", (unsigned char) file->bytes[i] ^ byte_at(reply, i));
 	ha_secret_wipe(reply, sizeof(reply));
-	return ask(server, "write", name, data, fault);
+	return request(server, "write", name, data, fault);
 }
 
 bool
 ha_channel_server_test(const HaChannelServer *server, const char *name, HaFault *fault)
 {
-	if (!ask(server, "test", name, "", fault))
+	if (!request(server, "test", name, "", fault))
 		return false;
 	if (reply[0] != '+')
 		return ha_fault(fault, NULL, "%s: test of %s failed: %s", server->name, name, reply + (reply[0] == '-'));

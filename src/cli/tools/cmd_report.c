@@ -135,8 +135,8 @@ find_members(bool *another_leads, HaFault *fault)
 	status->config.member[status->config.member_count++] = (HaMember){.id = 1,
 																	  .flags = HA_MEMBER_DATA,
 																	  .name = "this server"};
-	ok = ha_databases_ask(&given.reach, NULL, "SELECT pg_is_in_recovery()", standby, sizeof(standby),
-						  given.reach.limit_us, fault);
+	ok = ha_pgconn_value(ha_databases_target(&given.reach, NULL, NULL, "pg_haops"),
+						 HA_SQL("SELECT pg_is_in_recovery()"), standby, sizeof(standby), fault);
 	*another_leads = standby[0] == 't';
 	return ok;
 }

@@ -21,7 +21,7 @@
 #define KEPT_SQL "SELECT haops_internal.report_rows(a -> 'previous', a ->> 'database')" HA_REPORT_FROM
 #define MERGE_SQL \
 	"SELECT haops_internal.report_merge(a -> 'parts', a -> 'previous', (a ->> 'zh')::boolean)" HA_REPORT_FROM
-#define IN_SQL "SELECT haops_internal.report_in(%lu, '%s', a)" HA_REPORT_FROM
+#define IN_SQL "SELECT haops_internal.report_in($2, $3, a)" HA_REPORT_FROM
 
 typedef enum Extension
 {
@@ -32,18 +32,23 @@ typedef enum Extension
 	EXTENSION_CURRENT
 } Extension;
 
+/* The argument becomes $1. The answer is valid until the next call. */
 static const char *
-ask(const HaReportSource *source, const HaMember *member, const char *database, const char *sql, const json_t *argument,
-	HaFault *fault)
+run_step(const HaReportSource *source, const HaMember *member, const char *database, HaSql sql, const json_t *argument,
+		 HaFault *fault)
 {
 	static char answer[HA_REPORT_BYTES_MAX];
 	char *text = json_dumps(argument, JSON_COMPACT);
-	struct pg_conn *conn = text != NULL ? ha_databases_connect(source->reach, member, database, APPLICATION, fault) :
-										  NULL;
-	bool ok = conn != NULL && ha_pgconn_ask_on(conn, BEGIN, answer, sizeof(answer), source->reach->limit_us, fault) &&
-		ha_pgconn_ask_on_with(conn, sql, &(HaPgParameters){1, {text}, {(int) strlen(text)}}, answer, sizeof(answer),
-							  ASK_US, fault);
+	PGconn *conn = text != NULL ?
+		ha_pgconn_open(ha_databases_target(source->reach, member, database, APPLICATION), fault) :
+		NULL;
+	bool ok;
 
+	sql.word[1] = text;
+	ok = conn != NULL &&
+		ha_pgconn_value(ha_pgconn_session(conn, source->reach->limit_us), HA_SQL(BEGIN), NULL, 0, fault) &&
+		ha_pgconn_value(ha_pgconn_session(conn, ASK_US), ha_pgconn_binary(sql, 1, strlen(text)), answer, sizeof(answer),
+						fault);
 	ha_databases_clean(answer); /* a database in SQL_ASCII may have any bytes */
 	ha_pgconn_close(conn);
 	free(text);
@@ -53,7 +58,7 @@ ask(const HaReportSource *source, const HaMember *member, const char *database, 
 const char *
 ha_report_ask(const HaReportSource *source, const char *sql, const json_t *argument, HaFault *fault)
 {
-	return ask(source, source->writer, source->database, sql, argument, fault);
+	return run_step(source, source->writer, source->database, HA_SQL(sql, NULL), argument, fault);
 }
 
 static json_t *
@@ -72,11 +77,9 @@ static Extension
 extension_in(const HaReportSource *source, const char *database, HaFault *fault)
 {
 	char version[HA_STATUS_SOFTWARE_SIZE];
-	struct pg_conn *conn = ha_databases_connect(source->reach, source->writer, database, APPLICATION, fault);
-	bool ok = ha_pgconn_ask_on(conn, HA_SCHEMA_VERSION_SQL, version, sizeof(version), source->reach->limit_us, fault);
 
-	ha_pgconn_close(conn);
-	if (!ok)
+	if (!ha_pgconn_value(ha_databases_target(source->reach, source->writer, database, APPLICATION),
+						 HA_SQL(HA_SCHEMA_VERSION_SQL), version, sizeof(version), fault))
 		return EXTENSION_UNKNOWN;
 	if (version[0] == '\0')
 		return EXTENSION_MISSING;
@@ -97,8 +100,8 @@ static HaDatabase *
 list_on(HaReportSource *source, const HaMember *member, HaFault *fault)
 {
 	source->writer = member;
-	if (!ha_databases_ask(source->reach, member, HA_SCHEMA_HOME_SQL, source->home, sizeof(source->home),
-						  source->reach->limit_us, fault))
+	if (!ha_pgconn_value(ha_databases_target(source->reach, member, NULL, "pg_haops"), HA_SQL(HA_SCHEMA_HOME_SQL),
+						 source->home, sizeof(source->home), fault))
 		return NULL;
 	return ha_databases_list(source->reach, member, fault);
 }
@@ -155,7 +158,7 @@ static void
 add_kept(const HaReportSource *source, const HaMember *member, json_t *previous, json_t *part)
 {
 	json_t *question = json_pack("{sO ss}", "previous", previous, "database", source->database);
-	json_t *kept = parse(ask(source, member, source->home, KEPT_SQL, question, &(HaFault){0}));
+	json_t *kept = parse(run_step(source, member, source->home, HA_SQL(KEPT_SQL, NULL), question, &(HaFault){0}));
 
 	json_object_update(json_object_get(part, "sections"), kept);
 	json_decref(kept);
@@ -175,7 +178,7 @@ ask_members(HaReportSource *source, json_t *previous, json_t *parts, HaFault *fa
 
 		if ((member->flags & HA_MEMBER_DATA) == 0)
 			continue;
-		part = parse(ask(source, member, source->database, PART_SQL, previous, fault));
+		part = parse(run_step(source, member, source->database, HA_SQL(PART_SQL, NULL), previous, fault));
 		json_array_append_new(parts, part != NULL ? part : no_answer(member));
 		if (part == NULL)
 		{
@@ -243,8 +246,10 @@ ask_about(const HaReportSource *source, const HaMember *member, const HaDatabase
 		  const char *sql, const json_t *argument, HaFault *fault)
 {
 	if (source->reaches_others)
-		return parse(ask(source, member, source->database, ha_path(IN_SQL, database->oid, step).text, argument, fault));
-	return parse(ask(source, member, database->name, sql, argument, fault));
+		return parse(run_step(source, member, source->database,
+							  HA_SQL(IN_SQL, NULL, ha_pgconn_number((int64_t) database->oid).text, step), argument,
+							  fault));
+	return parse(run_step(source, member, database->name, HA_SQL(sql, NULL), argument, fault));
 }
 
 /* The standbys have the same objects. They are only asked whether they have used an index that is to be dropped. */

@@ -128,7 +128,7 @@ start_login_test(HaPgWatch *test, const HaMember *self)
 	ok = ha_login_password(&key, password) && ha_login_conninfo(&key, self, psprintf(TEST_NAME, token), conninfo) &&
 		ha_pgconn_add(conninfo, sizeof(conninfo), "password", password);
 	if (ok)
-		ha_pgconn_watch(test, conninfo, HA_BLOCKED_LOGINS_TEST_SQL, 0, TEST_TIMEOUT_US);
+		ha_pgconn_watch(test, conninfo, HA_SQL(HA_BLOCKED_LOGINS_TEST_SQL), 0, TEST_TIMEOUT_US);
 	ha_key_wipe(&key);
 	ha_mac_wipe(password, sizeof(password));
 	ha_mac_wipe(conninfo, sizeof(conninfo));
@@ -145,7 +145,7 @@ check_logins(HaUs now_us)
 	bool succeeded;
 
 	if (test.conn != NULL)
-		ha_pgconn_watch(&test, NULL, HA_BLOCKED_LOGINS_TEST_SQL, 0, TEST_TIMEOUT_US);
+		ha_pgconn_watch(&test, NULL, HA_SQL(HA_BLOCKED_LOGINS_TEST_SQL), 0, TEST_TIMEOUT_US);
 	else if (now_us < due_us || !ha_shmem_status(&status) || !status.has_config)
 		return false;
 	else if (login_test_needed(&status))

@@ -96,22 +96,22 @@ ha_clone_slot_name(const char *member, char slot[HA_NAME_SIZE + 16])
 
 /* ---- Questions to the leader ---- */
 
-static bool
-ask_within(const HaClone *clone, const char *sql, char *text, size_t size, HaUs limit_us, HaFault *fault)
+static void
+explain(const HaMember *leader, HaFault *fault)
 {
-	const HaMemberLogin login = {clone->key, clone->leader, "pg_haops", .limit_us = limit_us};
-
-	if (ha_member_query(&login, sql, text, size, fault))
-		return true;
 	if (!ha_process_interrupted())
-		ha_login_hint(fault, clone->leader->sql_port);
-	return ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", clone->leader->name, clone->leader->sql_host);
+		ha_login_hint(fault, leader->sql_port);
+	ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", leader->name, leader->sql_host);
 }
 
-static bool
-ask(const HaClone *clone, const char *sql, char *text, size_t size, HaFault *fault)
+static HaPgTarget
+leader_target(const HaClone *clone, HaUs limit_us)
 {
-	return ask_within(clone, sql, text, size, ASK_LIMIT_US, fault);
+	HaPgTarget target = ha_member_target(clone->key, clone->leader);
+
+	target.limit_us = limit_us;
+	target.explain = explain;
+	return target;
 }
 
 static bool
@@ -120,7 +120,8 @@ check_version(const HaClone *clone, HaFault *fault)
 	char text[64];
 	long version;
 
-	if (!ask(clone, "SHOW server_version_num", text, sizeof(text), fault))
+	if (!ha_pgconn_value(leader_target(clone, ASK_LIMIT_US), HA_SQL("SHOW server_version_num"), text, sizeof(text),
+						 fault))
 		return false;
 	version = strtol(text, NULL, 10) / 10000;
 	return version == clone->major ||
@@ -145,45 +146,41 @@ place_of(const HaClone *clone, const char *location)
 	return location;
 }
 
-static bool
-ask_for_tablespaces(const HaClone *clone, bool sizes, char *text, size_t size, HaFault *fault)
+static PGresult *
+query_tablespaces(const HaClone *clone, bool sizes, HaFault *fault)
 {
-	char sql[256];
+	static const char sql[] = "SELECT oid, CASE WHEN $1 THEN pg_tablespace_size(oid) END, pg_tablespace_location(oid)"
+							  " FROM pg_tablespace";
 
-	snprintf(sql, sizeof(sql),
-			 "SELECT pg_catalog.concat_ws(' ', oid, %s, pg_catalog.pg_tablespace_location(oid))"
-			 " FROM pg_catalog.pg_tablespace",
-			 sizes ? "COALESCE(pg_catalog.pg_tablespace_size(oid), 0)" : "0");
-	return ask_within(clone, sql, text, size, SLOW_LIMIT_US, fault);
+	return ha_pgconn_query(leader_target(clone, SLOW_LIMIT_US), HA_SQL(sql, sizes ? "true" : "false"), fault);
 }
 
 /* The sizes are for an estimate only: with a million files on a slow disk the copy goes without. */
 bool
 ha_clone_list_tablespaces(HaClone *clone, HaFault *fault)
 {
-	static char text[HA_CLONE_TABLESPACES_MAX * 256];
-	char *rest = text;
+	static PGresult *result = NULL;
 	HaUs late_us = ha_clock_now().mono_us + SLOW_LIMIT_US;
 	HaFault ignored;
-	bool ok = ask_for_tablespaces(clone, true, text, sizeof(text), fault);
 
-	if (!ok && ha_clock_now().mono_us >= late_us && ask_for_tablespaces(clone, false, text, sizeof(text), &ignored))
-	{
+	PQclear(result);
+	clone->tablespace_count = 0;
+	result = query_tablespaces(clone, true, fault);
+	if (result == NULL && ha_clock_now().mono_us >= late_us &&
+		(result = query_tablespaces(clone, false, &ignored)) != NULL)
 		memset(fault, 0, sizeof(*fault));
-		ok = true;
-	}
-	for (clone->tablespace_count = 0; ok && rest != NULL; clone->tablespace_count++)
+	if (PQntuples(result) > HA_CLONE_TABLESPACES_MAX)
+		return ha_fault(fault, NULL, "more than %d tablespaces can't be copied", HA_CLONE_TABLESPACES_MAX);
+	for (int row = 0; row < PQntuples(result); row++)
 	{
-		HaCloneTablespace *tablespace = &clone->tablespace[clone->tablespace_count];
-		char *line = strsep(&rest, "\n");
+		HaCloneTablespace *tablespace = &clone->tablespace[clone->tablespace_count++];
+		const char *location = ha_pgconn_text(result, row, 2);
 
-		if (clone->tablespace_count == HA_CLONE_TABLESPACES_MAX)
-			return ha_fault(fault, NULL, "more than %d tablespaces can't be copied", HA_CLONE_TABLESPACES_MAX);
-		tablespace->oid = (uint32_t) strtoul(line, &line, 10);
-		tablespace->bytes = strtoull(line, &line, 10);
-		tablespace->location = strncmp(line, " /", 2) == 0 ? line + 1 : NULL;
+		tablespace->oid = (uint32_t) strtoul(ha_pgconn_text(result, row, 0), NULL, 10);
+		tablespace->bytes = strtoull(ha_pgconn_text(result, row, 1), NULL, 10);
+		tablespace->location = location[0] == '/' ? location : NULL;
 	}
-	return ok;
+	return result != NULL;
 }
 
 static bool
@@ -206,7 +203,9 @@ ask_bytes(const HaClone *clone, const char *sql)
 	char text[32];
 	HaFault ignored;
 
-	return ask(clone, sql, text, sizeof(text), &ignored) ? strtoull(text, NULL, 10) : 0;
+	return ha_pgconn_value(leader_target(clone, ASK_LIMIT_US), HA_SQL(sql), text, sizeof(text), &ignored) ?
+		strtoull(text, NULL, 10) :
+		0;
 }
 
 bool
@@ -234,7 +233,7 @@ ha_clone_cluster_name(const HaClone *clone, char name[HA_NAME_SIZE], HaFault *fa
 {
 	char text[256];
 
-	if (!ask(clone, "SHOW cluster_name", text, sizeof(text), fault))
+	if (!ha_pgconn_value(leader_target(clone, ASK_LIMIT_US), HA_SQL("SHOW cluster_name"), text, sizeof(text), fault))
 		return false;
 	snprintf(name, HA_NAME_SIZE, "%.*s", HA_NAME_SIZE - 1, ha_name_valid(text) ? text : "");
 	return true;
@@ -245,14 +244,13 @@ ha_clone_await_slot(const HaClone *clone, HaUs limit_us, HaFault *fault)
 {
 	HaUs until_us = ha_clock_now().mono_us + limit_us;
 	char slot[HA_NAME_SIZE + 16];
-	char sql[256];
+	HaSql sql = HA_SQL("SELECT 1 FROM pg_replication_slots WHERE slot_name = $1", slot);
 	char text[32];
 
 	ha_clone_slot_name(clone->member, slot);
-	snprintf(sql, sizeof(sql), "SELECT 1 FROM pg_catalog.pg_replication_slots WHERE slot_name = '%s'", slot);
 	do
 	{
-		if (!ask(clone, sql, text, sizeof(text), fault))
+		if (!ha_pgconn_value(leader_target(clone, ASK_LIMIT_US), sql, text, sizeof(text), fault))
 			return false;
 		if (strcmp(text, "1") == 0)
 			return true;
@@ -263,9 +261,7 @@ ha_clone_await_slot(const HaClone *clone, HaUs limit_us, HaFault *fault)
 
 /* ---- The WAL from before the copy that slots still need ---- */
 
-#define TEXT_BYTES ((size_t) 24 << 20)
 #define TLI_DIGITS 8
-#define LINE_BYTES 25 /* with a WAL file's name */
 #define BACKLOG_SPARE_BYTES ((uint64_t) 1024 * 1024 * 1024)
 
 /*
@@ -283,32 +279,37 @@ fetch_file(const HaClone *clone, const char *name, uint32_t size, HaFault *fault
 		ha_fault_prefix(fault, "copying WAL from %s: ", clone->leader->name);
 }
 
-/* The leader's files, a line each, from the oldest one that `slots`, a condition, or the archive need. */
-static bool
-list_backlog(const HaClone *clone, const HaControl *control, const char *slots, bool unarchived, char names[TEXT_BYTES],
-			 HaFault *fault)
+/*
+ * This function lists the leader's files from the oldest one that the users' slots need. With `for_members` it begins
+ * at the oldest one that the other members' slots or the archive need.
+ */
+static PGresult *
+list_backlog(const HaClone *clone, const HaControl *control, bool for_members, HaFault *fault)
 {
+	static const char sql[] =
+		"SELECT name FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}([.]partial)?$'"
+		" AND substr(name, 9, 16) COLLATE \"C\" BETWEEN least((SELECT right(pg_walfile_name(min(restart_lsn)), 16)"
+		" FROM pg_replication_slots WHERE NOT temporary"
+		" AND CASE WHEN $1 THEN slot_name ~ '^pg_haops_' AND slot_name <> $2 ELSE " USERS_SLOTS " END),"
+		" (SELECT min(substr(name, 9, 16) COLLATE \"C\") FROM pg_ls_archive_statusdir()"
+		" WHERE name ~ '^.{24}[.]ready$' AND $1)) AND $3"
+		" ORDER BY substr(name, 9, 16) COLLATE \"C\" DESC, length(name)";
 	char last[HA_WALDUMP_NAME_SIZE];
-	char sql[1024];
+	char slot[HA_NAME_SIZE + 16];
 
 	ha_waldump_name(0, control->checkpoint, control->segment_bytes, last);
-	snprintf(sql, sizeof(sql),
-			 "SELECT name FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}([.]partial)?$'"
-			 " AND substr(name, 9, 16) COLLATE \"C\" BETWEEN least((SELECT right(pg_walfile_name(min(restart_lsn)), 16)"
-			 " FROM pg_replication_slots WHERE NOT temporary AND %s), (SELECT min(substr(name, 9, 16) COLLATE \"C\")"
-			 " FROM pg_ls_archive_statusdir() WHERE name ~ '^.{24}[.]ready$' AND %s)) AND '%s'"
-			 " ORDER BY substr(name, 9, 16) COLLATE \"C\" DESC, length(name)",
-			 slots, unarchived ? "true" : "false", last + TLI_DIGITS);
-	return ask(clone, sql, names, TEXT_BYTES, fault);
+	ha_clone_slot_name(clone->member, slot);
+	return ha_pgconn_query(leader_target(clone, ASK_LIMIT_US),
+						   HA_SQL(sql, for_members ? "true" : "false", slot, last + TLI_DIGITS), fault);
 }
 
 static bool
-fetch_files(const HaClone *clone, char *names, uint32_t size, HaFault *fault)
+fetch_files(const HaClone *clone, const PGresult *names, uint32_t size, HaFault *fault)
 {
-	bool ok = true;
+	bool ok = names != NULL;
 
-	while (ok && names != NULL && names[0] != '\0')
-		ok = fetch_file(clone, strsep(&names, "\n"), size, fault);
+	for (int row = 0; ok && row < PQntuples(names); row++)
+		ok = fetch_file(clone, ha_pgconn_text(names, row, 0), size, fault);
 	return ok;
 }
 
@@ -320,22 +321,24 @@ fetch_files(const HaClone *clone, char *names, uint32_t size, HaFault *fault)
 static bool
 fetch_backlog(const HaClone *clone, HaFault *fault)
 {
-	static char names[TEXT_BYTES];
-	char slot[HA_NAME_SIZE + 16];
-	char others[2 * sizeof(slot)];
 	char wal[PATH_MAX];
 	HaControl control;
 	HaFault ignored;
+	PGresult *names;
+	bool ok;
 
-	if (!ha_pgdata_control(clone->programs, clone->target, &control, fault) ||
-		!list_backlog(clone, &control, USERS_SLOTS, false, names, fault) ||
-		!fetch_files(clone, names, control.segment_bytes, fault))
+	if (!ha_pgdata_control(clone->programs, clone->target, &control, fault))
 		return false;
-	ha_clone_slot_name(clone->member, slot);
-	snprintf(others, sizeof(others), "slot_name ~ '^pg_haops_' AND slot_name <> '%s'", slot);
-	if (ha_files_path(wal, clone->target, "pg_wal") && list_backlog(clone, &control, others, true, names, &ignored) &&
-		ha_room_has(wal, 2 * (strlen(names) / LINE_BYTES + 1) * control.segment_bytes + BACKLOG_SPARE_BYTES))
+	names = list_backlog(clone, &control, false, fault);
+	ok = fetch_files(clone, names, control.segment_bytes, fault);
+	PQclear(names);
+	if (!ok)
+		return false;
+	names = list_backlog(clone, &control, true, &ignored);
+	if (ha_files_path(wal, clone->target, "pg_wal") &&
+		ha_room_has(wal, 2 * (uint64_t) PQntuples(names) * control.segment_bytes + BACKLOG_SPARE_BYTES))
 		(void) fetch_files(clone, names, control.segment_bytes, &ignored);
+	PQclear(names);
 	return true;
 }
 

@@ -10,7 +10,7 @@
 #include <openssl/evp.h>
 
 #include "common/path.h"
-#include "settings/bring.h"
+#include "pgtools/member_query.h"
 #include "rejoin/clone/clone_source.h"
 #include "common/clock.h"
 #include "common/files.h"
@@ -39,8 +39,8 @@ has_same_places(const HaClone *clone, const HaMember *source, HaFault *fault)
 							  " FROM pg_tablespace";
 	char said[2][32];
 
-	return ha_bring_ask(clone->key, clone->leader, sql, said[0], sizeof(said[0]), fault) &&
-		ha_bring_ask(clone->key, source, sql, said[1], sizeof(said[1]), fault) &&
+	return ha_pgconn_value(ha_member_target(clone->key, clone->leader), HA_SQL(sql), said[0], sizeof(said[0]), fault) &&
+		ha_pgconn_value(ha_member_target(clone->key, source), HA_SQL(sql), said[1], sizeof(said[1]), fault) &&
 		(strcmp(said[0], said[1]) == 0 || ha_fault(fault, NULL, "its tablespaces lie elsewhere than the leader's"));
 }
 
@@ -48,12 +48,14 @@ static bool
 catch_up(const HaClone *clone, const HaMember *source, HaLsn *least_lsn, HaFault *fault)
 {
 	static HaStatus own;
-	struct pg_conn *conn = ha_bring_open(clone->key, clone->leader, fault);
+	struct pg_conn *conn = ha_pgconn_open(ha_member_target(clone->key, clone->leader), fault);
 	char said[2][32];
 	HaLsn replayed = 0;
 	HaLsn wanted;
-	bool ok = ha_pgconn_ask_on(conn, "SELECT pg_current_wal_flush_lsn()", said[0], 32, STANDSTILL_US, fault) &&
-		ha_pgconn_ask_on(conn, "CHECKPOINT; SELECT pg_current_wal_flush_lsn()", said[1], 32, CHECKPOINT_US, fault) &&
+	bool ok = ha_pgconn_value(ha_pgconn_session(conn, STANDSTILL_US), HA_SQL("SELECT pg_current_wal_flush_lsn()"),
+							  said[0], 32, fault) &&
+		ha_pgconn_value(ha_pgconn_session(conn, CHECKPOINT_US), HA_SQL("CHECKPOINT; SELECT pg_current_wal_flush_lsn()"),
+						said[1], 32, fault) &&
 		ha_pgdata_lsn(said[0], least_lsn) && ha_pgdata_lsn(said[1], &wanted);
 	HaUs until_us = ha_clock_now().mono_us + STANDSTILL_US;
 
@@ -69,17 +71,17 @@ catch_up(const HaClone *clone, const HaMember *source, HaLsn *least_lsn, HaFault
 }
 
 static bool
-take_file(const HaClone *clone, char *name, HaFault *fault)
+take_file(const HaClone *clone, const char *name, HaFault *fault)
 {
 	static char text[FILE_BYTES / 3 * 4 + 8];
 	static unsigned char bytes[FILE_BYTES + 8];
-	HaPath sql = ha_path("SELECT replace(encode(pg_read_binary_file($n$%s$n$), 'base64'), chr(10), '')", name);
+	HaSql sql = HA_SQL("SELECT replace(encode(pg_read_binary_file($1), 'base64'), chr(10), '')", name);
 	HaPath path = ha_path("%s/%s", clone->target, name);
 	HaPath folder = path;
 	int length;
 	int count;
 
-	if (!ha_bring_ask(clone->key, clone->leader, sql.text, text, sizeof(text), fault))
+	if (!ha_pgconn_value(ha_member_target(clone->key, clone->leader), sql, text, sizeof(text), fault))
 		return ha_fault_prefix(fault, "\"%s\": ", name);
 	length = (int) strlen(text);
 	count = EVP_DecodeBlock(bytes, (unsigned char *) text, length) - (length - (int) strcspn(text, "="));
@@ -102,11 +104,10 @@ take_files(const HaClone *clone, HaFault *fault)
 		"|tablespace_map|current_logfiles|(base|global|log|lost.found|PG_VERSION|[a-z]+[.]signal)$)'"
 		" UNION ALL SELECT name || '/' || below, depth + 1 FROM file,"
 		" pg_ls_dir(CASE WHEN (pg_stat_file(name, true)).isdir THEN name END, true, false) AS below WHERE depth < 5)"
-		" SELECT name FROM file, pg_stat_file(name, true) WHERE NOT isdir AND size < 1e6 AND name !~ '[$\n]'";
-	static char names[64 * 1024];
-	char *rest = names;
+		" SELECT name FROM file, pg_stat_file(name, true) WHERE NOT isdir AND size < 1e6";
+	PGresult *names = ha_pgconn_query(ha_member_target(clone->key, clone->leader), HA_SQL(sql), fault);
 	glob_t own = {0};
-	bool ok = ha_bring_ask(clone->key, clone->leader, sql, names, sizeof(names), fault);
+	bool ok = names != NULL;
 
 	for (int depth = 0; depth < 4; depth++)
 		glob(ha_path("%s/%.*s*.conf", clone->target, 2 * depth, "*/*/*/").text, depth > 0 ? GLOB_APPEND : 0, NULL,
@@ -114,8 +115,9 @@ take_files(const HaClone *clone, HaFault *fault)
 	for (size_t i = 0; i < own.gl_pathc; i++)
 		unlink(own.gl_pathv[i]);
 	globfree(&own);
-	while (ok && rest != NULL && rest[0] != '\0')
-		ok = take_file(clone, strsep(&rest, "\n"), fault);
+	for (int row = 0; ok && row < PQntuples(names); row++)
+		ok = take_file(clone, ha_pgconn_text(names, row, 0), fault);
+	PQclear(names);
 	return ok;
 }
 
@@ -191,7 +193,7 @@ ha_clone_source_came(HaContact *contact, const HaMember *member, HaLsn since_lsn
 	char said[32];
 	HaLsn lsn;
 
-	while (!ha_bring_ask(&contact->key, member, sql, said, sizeof(said), fault))
+	while (!ha_pgconn_value(ha_member_target(&contact->key, member), HA_SQL(sql), said, sizeof(said), fault))
 	{
 		if (ha_clock_now().mono_us > until_us || !ha_process_pause(AGAIN_US))
 			return ha_fault_prefix(fault, "it is not known whether %s was copied: ", member->name);

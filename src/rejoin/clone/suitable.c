@@ -39,7 +39,7 @@ write_control(const HaClone *clone, const char *folder, HaFault *fault)
 	unsigned char bytes[CONTROL_BYTES];
 	size_t count = 0;
 
-	if (!ha_bring_ask(clone->key, clone->leader, CONTROL_SQL, hex, sizeof(hex), fault))
+	if (!ha_pgconn_value(ha_member_target(clone->key, clone->leader), HA_SQL(CONTROL_SQL), hex, sizeof(hex), fault))
 		return false;
 	while (count < sizeof(bytes) && sscanf(hex + 2 * count, "%2hhx", &bytes[count]) == 1)
 		count++;
@@ -120,22 +120,19 @@ ha_suitable_settings(const HaClone *clone, const HaSettingsWishes *wishes, HaFau
 bool
 ha_suitable_locales(const HaClone *clone, HaFault *fault)
 {
-	static char text[1 << 16];
-	const char *rest = text;
+	PGresult *locales = ha_pgconn_query(ha_member_target(clone->key, clone->leader), HA_SQL(LOCALES_SQL), fault);
+	bool ok = locales != NULL;
 
-	if (!ha_bring_ask(clone->key, clone->leader, LOCALES_SQL, text, sizeof(text), fault))
-		return false;
-	for (HaSpan line; ha_conf_next(&rest, &line);)
+	for (int row = 0; ok && row < PQntuples(locales); row++)
 	{
-		int length = (int) strcspn(line.at, "\t\n");
-		HaPath name = ha_path("%.*s", length, line.at);
-		bool lacks = length < line.length && setlocale(LC_COLLATE, name.text) == NULL; /* as a login does */
+		const char *name = ha_pgconn_text(locales, row, 0);
 
+		ok = setlocale(LC_COLLATE, name) != NULL || /* as a login does */
+			ha_fault(fault, "install it; on Debian: dpkg-reconfigure locales",
+					 "this machine lacks the locale %s, so nobody could use the database %s here", name,
+					 ha_pgconn_text(locales, row, 1));
 		(void) setlocale(LC_COLLATE, "C");
-		if (lacks)
-			return ha_fault(fault, "install it; on Debian: dpkg-reconfigure locales",
-							"this machine lacks the locale %s, so nobody could use the database %.*s here", name.text,
-							line.length - length - 1, line.at + length + 1);
 	}
-	return true;
+	PQclear(locales);
+	return ok;
 }

@@ -15,7 +15,7 @@
 #include "common/files.h"
 #include "pgtools/login.h"
 #include "common/mac.h"
-#include "pgtools/pgconn.h"
+#include "pgtools/member_query.h"
 #include "common/process.h"
 
 /* In pg_wal, which may lie on a file system of its own. */
@@ -45,13 +45,12 @@ lay_out(const char *arrivals, const HaControl *control, HaLsn from, char first[H
  * own, which changes nothing and is rolled back, makes its WAL writer flush them.
  */
 static void
-make_flush(const char *conninfo, const char *password)
+make_flush(const HaRewind *rewind)
 {
-	char text[64];
-	HaFault ignored;
+	const HaMemberLogin login = {rewind->key, rewind->leader, "pg_haops rejoin", .limit_us = ASK_LIMIT_US};
 
-	ha_pgconn_ask(conninfo, password, "BEGIN; SELECT pg_catalog.pg_current_xact_id(); ROLLBACK", text, sizeof(text),
-				  ASK_LIMIT_US, &ignored);
+	(void) ha_pgconn_value(ha_member_login(&login), HA_SQL("BEGIN; SELECT pg_current_xact_id(); ROLLBACK"), NULL, 0,
+						   &(HaFault){0});
 }
 
 static bool
@@ -74,7 +73,7 @@ receive(const HaRewind *rewind, const char *arrivals, HaLsn until, HaFault *faul
 		ha_login_conninfo(rewind->key, rewind->leader, "pg_haops rejoin", conninfo);
 
 	if (ok)
-		make_flush(conninfo, strchr(password, '=') + 1);
+		make_flush(rewind);
 	/* It ends when it has more than the position that it is told. */
 	snprintf(end, sizeof(end), HA_LSN_FORMAT, HA_LSN_ARGS(until - 1));
 	ok = ok && ha_login_add_receiver(&rewind->receiver, conninfo) &&

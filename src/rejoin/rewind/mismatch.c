@@ -15,14 +15,37 @@
 
 #define ASK_LIMIT_US (10 * 1000 * HA_US_PER_MS)
 
-/* "on" or "off" for two settings, then a line "OID LOCATION" for each tablespace. */
+/* Each tablespace has a row, and each row has the two settings. */
 #define QUESTION \
-	"SELECT current_setting('track_commit_timestamp') || chr(10) ||" \
-	" 'checksums ' || current_setting('data_checksums') || chr(10) ||" \
-	" string_agg(oid || ' ' || pg_tablespace_location(oid) || chr(10), '') FROM pg_tablespace"
+	"SELECT oid, pg_tablespace_location(oid), current_setting('track_commit_timestamp')::boolean," \
+	" current_setting('data_checksums')::boolean FROM pg_tablespace"
+
+enum
+{
+	TABLESPACE_OID,
+	TABLESPACE_LOCATION,
+	TRACKS_COMMITS,
+	HAS_CHECKSUMS
+};
 
 static bool
-check_tablespaces(const char *directory, const char *leaders, HaFault *fault)
+has_another_tablespace(const PGresult *leaders, const char *oid, const char *location)
+{
+	bool found = false;
+
+	for (int row = 0; row < PQntuples(leaders); row++)
+	{
+		if (strcmp(ha_pgconn_text(leaders, row, TABLESPACE_LOCATION), location) != 0)
+			continue;
+		if (strcmp(ha_pgconn_text(leaders, row, TABLESPACE_OID), oid) == 0)
+			return false;
+		found = true;
+	}
+	return found;
+}
+
+static bool
+check_tablespaces(const char *directory, const PGresult *leaders, HaFault *fault)
 {
 	char path[PATH_MAX];
 	DIR *links = ha_files_path(path, directory, "pg_tblspc") ? opendir(path) : NULL;
@@ -31,14 +54,12 @@ check_tablespaces(const char *directory, const char *leaders, HaFault *fault)
 
 	while (ok && links != NULL && (link = readdir(links)) != NULL)
 	{
-		char line[PATH_MAX + NAME_MAX + 4];
 		ssize_t length = readlinkat(dirfd(links), link->d_name, path, sizeof(path) - 1);
 
 		if (length <= 0)
 			continue;
 		path[length] = '\0';
-		snprintf(line, sizeof(line), "\n%s %s\n", link->d_name, path);
-		if (strstr(leaders, line) == NULL && strstr(leaders, strchr(line, ' ')) != NULL)
+		if (has_another_tablespace(leaders, link->d_name, path))
 			ok = ha_fault_lasting(fault, NULL, "the leader has another tablespace in \"%s\"", path);
 	}
 	if (links != NULL)
@@ -47,11 +68,11 @@ check_tablespaces(const char *directory, const char *leaders, HaFault *fault)
 }
 
 static bool
-check_checksums(const HaHints *own, const char *leaders, HaFault *fault)
+check_checksums(const HaHints *own, const PGresult *leaders, HaFault *fault)
 {
 	HaControl control;
 
-	if (strstr(leaders, "\nchecksums on\n") == NULL)
+	if (!ha_pgconn_is_true(leaders, 0, HAS_CHECKSUMS))
 		return true;
 	return ha_pgdata_control(own->local->programs, own->directory, &control, fault) &&
 		(control.checksums || ha_fault_lasting(fault, NULL, "the leader has data checksums, and this member has none"));
@@ -66,15 +87,17 @@ hear_checkpoint(void *untracked, const char *line)
 bool
 ha_mismatch_check(const HaHints *own, const HaRewind *rewind, HaLsn checkpoint, HaFault *fault)
 {
-	static char answer[256 * 1024];
 	const HaMemberLogin login = {rewind->key, rewind->leader, "pg_haops rejoin", .limit_us = ASK_LIMIT_US};
 	bool untracked = false;
 	const HaWaldump dump = {own->local->programs, own->directory, own->segment_bytes, hear_checkpoint, &untracked};
-	bool ok = ha_member_query(&login, QUESTION, answer, sizeof(answer), fault);
+	PGresult *leaders = ha_pgconn_query(ha_member_login(&login), HA_SQL(QUESTION), fault);
+	bool ok = leaders != NULL && check_tablespaces(own->directory, leaders, fault) &&
+		check_checksums(own, leaders, fault) &&
+		(!ha_pgconn_is_true(leaders, 0, TRACKS_COMMITS) ||
+		 ha_waldump_follow(&dump, &own->hard->history, checkpoint, 0, "--limit=1", fault));
 
-	if (!ok || !check_tablespaces(own->directory, answer, fault) || !check_checksums(own, answer, fault) ||
-		(strncmp(answer, "on", 2) == 0 &&
-		 !ha_waldump_follow(&dump, &own->hard->history, checkpoint, 0, "--limit=1", fault)))
+	PQclear(leaders);
+	if (!ok)
 		return false;
 	return !untracked ||
 		ha_fault_lasting(fault, NULL, "track_commit_timestamp was turned on after the last common checkpoint");

@@ -41,18 +41,18 @@ from_backup_server(const HaMissingWal *wal, const char *name, const char *path)
 {
 	HaPath request = ha_path(HA_MISSING_WAL_REQUEST "%s", name);
 	HaPath file = ha_path(HA_MISSING_WAL_FILE "%s", name);
-	HaPath sql = ha_path("SELECT pg_stat_file('%s', true) IS DISTINCT FROM NULL FROM pg_replication_slots"
-						 " WHERE slot_name = '" HA_LOGIN_BACKUP "' AND active",
-						 file.text);
+	HaSql sql = HA_SQL("SELECT pg_stat_file($1, true) IS DISTINCT FROM NULL FROM pg_replication_slots"
+					   " WHERE slot_name = '" HA_LOGIN_BACKUP "' AND active",
+					   file.text);
 	HaMemberLogin login = {wal->rewind->key, wal->rewind->leader, request.text, .limit_us = RESTORE_US};
 	HaUs until_us = ha_clock_now().mono_us + DELIVERY_US;
 	HaFault ignored;
-	struct pg_conn *session = ha_member_connect(&login, &ignored);
+	struct pg_conn *session = ha_pgconn_open(ha_member_login(&login), &ignored);
 	char there[8] = "";
 	bool ok;
 
-	while (ha_pgconn_ask_on(session, sql.text, there, sizeof(there), DELIVERY_US, &ignored) && there[0] == 'f' &&
-		   ha_clock_now().mono_us < until_us && ha_process_pause(POLL_US))
+	while (ha_pgconn_value(ha_pgconn_session(session, DELIVERY_US), sql, there, sizeof(there), &ignored) &&
+		   there[0] == 'f' && ha_clock_now().mono_us < until_us && ha_process_pause(POLL_US))
 		;
 	ok = there[0] == 't' && ha_member_copy_file(&login, file.text, wal->segment_bytes, path, &ignored);
 	ha_pgconn_close(session);

@@ -60,7 +60,7 @@ answer(const char *location)
 static void
 ask_member(const HaMember *member, const char *location)
 {
-	char *statement = psprintf("CREATE TABLESPACE pg_haops LOCATION %s", quote_literal_cstr(location));
+	HaSql statement = HA_SQL("CREATE TABLESPACE pg_haops LOCATION $1", location);
 	HaFault why;
 	const char *fault;
 

@@ -15,7 +15,6 @@
 
 #define WHO "pg_haops monitor"
 #define LATER_MS 1000
-#define ANSWER_MAX (64 * 1024 * 1024) /* memory that is not written to costs nothing */
 
 static bool
 interrupted(void)
@@ -23,39 +22,64 @@ interrupted(void)
 	return InterruptPending;
 }
 
-static bool
-ask(const HaMember *member, const char *database, const char *query, int32 limit_ms, char *text, HaFault *fault)
+static PGresult *
+query_by_key(const HaMember *member, const char *database, HaSql sql, int32 limit_ms, HaFault *fault)
 {
 	char path[MAXPGPATH];
 	HaKey key;
 	const HaMemberLogin login = {&key, member, WHO, limit_ms * HA_US_PER_MS, .database = database};
 	HaKeyError error;
-	bool ok;
+	PGresult *result;
 
 	ha_guc_key_path(path);
 	error = ha_key_read(path, &key);
 	if (error != HA_KEY_OK)
-		return ha_fault(fault, ha_key_hint(error), "%s", ha_key_text(error));
-	ok = ha_member_query(&login, query, text, ANSWER_MAX, fault);
+	{
+		ha_fault(fault, ha_key_hint(error), "%s", ha_key_text(error));
+		return NULL;
+	}
+	result = ha_pgconn_query(ha_member_login(&login), sql, fault);
 	ha_key_wipe(&key);
+	return result;
+}
+
+bool
+ha_monitor_ask_rows(const HaMember *member, const char *database, HaSql sql, int32 limit_ms, List **rows,
+					HaFault *fault)
+{
+	PGresult *result;
+	bool ok;
+
+	ha_monitor_commit();
+	/* Without a timeout of its own, the member's backend would wait on. */
+	sql.word[0] = psprintf("SET statement_timeout = %d; %s%s", limit_ms + LATER_MS,
+						   ha_schema_is_used(sql.word[0]) ? HA_SCHEMA_ENTER "; " : "", sql.word[0]);
+	sql.as_literals = true;
+	ha_pgconn_interrupted = interrupted;
+	result = query_by_key(member, database, sql, limit_ms, fault);
+	ok = result != NULL;
+	*rows = NIL;
+	for (int row = 0; row < PQntuples(result); row++)
+	{
+		char **values = palloc0((PQnfields(result) + 1) * sizeof(char *));
+
+		for (int column = 0; column < PQnfields(result); column++)
+			values[column] = pstrdup(PQgetvalue(result, row, column));
+		*rows = lappend(*rows, values);
+	}
+	PQclear(result);
+	CHECK_FOR_INTERRUPTS();
 	return ok;
 }
 
 char *
-ha_monitor_ask(const HaMember *member, const char *database, const char *query, int32 limit_ms, HaFault *fault)
+ha_monitor_ask(const HaMember *member, const char *database, HaSql sql, int32 limit_ms, HaFault *fault)
 {
-	char *text = palloc_extended(ANSWER_MAX, MCXT_ALLOC_HUGE);
-	bool ok;
+	List *rows;
+	char *value;
 
-	ha_monitor_commit();
-	if (ha_schema_is_used(query))
-		query = psprintf(HA_SCHEMA_ENTER "; %s", query);
-	query = psprintf("SET statement_timeout = %d; %s", limit_ms + LATER_MS, query); /* else its backend would wait on */
-	ha_pgconn_interrupted = interrupted;
-	ok = ask(member, database, query, limit_ms, text, fault);
-	CHECK_FOR_INTERRUPTS();
-	if (ok)
-		return text;
-	pfree(text);
-	return NULL;
+	if (!ha_monitor_ask_rows(member, database, sql, limit_ms, &rows, fault))
+		return NULL;
+	value = rows != NIL ? *(char **) linitial(rows) : NULL;
+	return value != NULL ? value : pstrdup("");
 }

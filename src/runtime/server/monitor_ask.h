@@ -7,14 +7,18 @@
 #include "runtime/server/compat.h"
 
 #include "common/fault.h"
-#include "consensus/pure/node.h"
+#include "nodes/pg_list.h"
+#include "pgtools/pgconn.h"
 
 /*
- * Asks in the member's database of this name; the first column of all rows, a line each, palloc'd. NULL when it is not
- * to be reached within the limit, says an error or too much: then `why`, one line, says so. Gives up when the process
- * is interrupted, and takes that interrupt.
+ * Asks in the member's database of this name; the first value of the answer, palloc'd, and empty without one. NULL when
+ * it is not to be reached within the limit, says an error or too much: then `why`, one line, says so. Gives up when the
+ * process is interrupted, and takes that interrupt. Parameters are always sent as literals.
  */
-extern char *
-ha_monitor_ask(const HaMember *member, const char *database, const char *query, int32 limit_ms, HaFault *why);
+extern char *ha_monitor_ask(const HaMember *member, const char *database, HaSql sql, int32 limit_ms, HaFault *why);
+
+/* This function returns the whole answer in `rows`. Each row is an array of its values, and all is palloc'd. */
+extern bool
+ha_monitor_ask_rows(const HaMember *member, const char *database, HaSql sql, int32 limit_ms, List **rows, HaFault *why);
 
 #endif

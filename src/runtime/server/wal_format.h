@@ -24,7 +24,7 @@ typedef struct HaWalSubject
  */
 extern void ha_wal_format_install(const HaWalSubject *const *subjects, bool member);
 
-/* The caller adds its data with XLogRegisterData() between these two. The record causes no checkpoint or new segment. */
+/* The caller uses XLogRegisterData() between these two. The record causes no checkpoint or new segment. */
 extern void ha_wal_format_begin(const char *head);
 extern XLogRecPtr ha_wal_format_insert(void);
 

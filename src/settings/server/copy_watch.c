@@ -24,7 +24,7 @@ has_other_server(const HaMember *member)
 	HaFault why = {.text = ""};
 
 	return ha_pgconn_ping(ha_resolver_address(member->sql_host).text, member->sql_port, HA_LOGIN_ROLE) &&
-		ha_monitor_ask(member, HA_LOGIN_DATABASE, "SELECT 1", ASK_LIMIT_MS, &why) == NULL &&
+		ha_monitor_ask(member, HA_LOGIN_DATABASE, HA_SQL("SELECT 1"), ASK_LIMIT_MS, &why) == NULL &&
 		why.code == HA_FAULT_OTHER &&
 		(why.sqlstate[0] == '\0' || ha_fault_has_sqlstate(&why, unpack_sql_state(ERRCODE_NO_MEMBER)));
 }

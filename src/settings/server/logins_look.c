@@ -42,19 +42,21 @@
 #define DATABASES_SQL \
 	"SELECT oid, datname FROM pg_database WHERE datallowconn AND NOT datistemplate AND datconnlimit NOT IN (-2, 0)" \
 	" AND oid NOT IN (" LOCKED_SQL ")" \
-	" AND has_database_privilege(oid, 'CONNECT') AND datname !~ '\\n' ORDER BY oid < %u, oid LIMIT 4"
+	" AND has_database_privilege(oid, 'CONNECT') ORDER BY oid < $1, oid LIMIT 4"
 #define LACKING_SQL \
 	"SELECT extname FROM pg_extension WHERE extname NOT IN (SELECT name FROM pg_available_extensions) ORDER BY 1"
-#define LOGINS_SQL "SET " HA_LOGIN_GIVEN " = '%s'; SHOW pg_haops.shown_logins"
+#define LOGINS_SQL "SET " HA_LOGIN_GIVEN " = $1; SHOW pg_haops.shown_logins"
 #define FINDING_FILE "locks_out"
 
 static HaFault why; /* of the last question without an answer */
 
 static char *
-ask(const HaMember *member, const char *query)
+answer_of(const HaStatus *status, HaId id, HaSql sql)
 {
+	const HaMember *member = ha_config_member(&status->config, id);
+
 	memset(&why, 0, sizeof(why));
-	return member != NULL ? ha_monitor_ask(member, HA_LOGIN_DATABASE, query, ASK_LIMIT_MS, &why) : NULL;
+	return member != NULL ? ha_monitor_ask(member, HA_LOGIN_DATABASE, sql, ASK_LIMIT_MS, &why) : NULL;
 }
 
 static void
@@ -163,12 +165,11 @@ static char *
 try_logins(const HaStatus *status, bool *asked)
 {
 	static HaTerm reminded = 0; /* the leader of that term has got those that this member has kept */
-	char *logins = ask(ha_config_member(&status->config, status->leader),
-					   psprintf(LOGINS_SQL, reminded != status->term ? own_logins() : ""));
+	char *logins = answer_of(status, status->leader, HA_SQL(LOGINS_SQL, reminded != status->term ? own_logins() : ""));
 
 	reminded = logins != NULL && logins[0] != '\0' ? status->term : reminded;
 	*asked = logins != NULL && logins[0] != '\0' && logins[strspn(logins, "0123456789abcdef")] == '\0';
-	return *asked ? ask(ha_config_member(&status->config, status->id), psprintf(HA_LOGIN_TRY_SQL, logins)) : NULL;
+	return *asked ? answer_of(status, status->id, HA_SQL(HA_LOGIN_TRY_SQL, logins)) : NULL;
 }
 
 /* A postmaster that has no place left may refuse without a code: so its places are counted, too. */
@@ -183,7 +184,7 @@ is_for_load(void)
 static char *
 refusal_by_role(const HaStatus *status)
 {
-	char *value = ask(ha_config_member(&status->config, status->id), OF_ROLES_SQL);
+	char *value = answer_of(status, status->id, HA_SQL(OF_ROLES_SQL));
 	char *text = value != NULL ? refusal_by_file("session_preload_libraries", value, "") : NULL;
 
 	return text != NULL ? psprintf("as a role or to a database of pg_db_role_setting %s", text) : NULL;
@@ -195,15 +196,20 @@ lacking_extension(const HaStatus *status, const char *database)
 {
 	const HaMember *self = ha_config_member(&status->config, status->id);
 	const HaMember *leader = ha_config_member(&status->config, status->leader);
-	char *here = ha_monitor_ask(self, database, LACKING_SQL, ASK_LIMIT_MS, &why);
-	char *there = here != NULL && here[0] != '\0' ? ha_monitor_ask(leader, database, LACKING_SQL, ASK_LIMIT_MS, &why) :
-													NULL;
+	List *here;
+	List *there;
 
-	if (here != NULL && there == NULL)
-		pfree(here); /* it has room for a long answer */
-	for (char *name; there != NULL && (name = strsep(&here, "\n")) != NULL;)
+	if (!ha_monitor_ask_rows(self, database, HA_SQL(LACKING_SQL), ASK_LIMIT_MS, &here, &why) || here == NIL ||
+		!ha_monitor_ask_rows(leader, database, HA_SQL(LACKING_SQL), ASK_LIMIT_MS, &there, &why))
+		return NULL;
+	for (int i = 0; i < list_length(here); i++)
 	{
-		if (strstr(psprintf("\n%s\n", there), psprintf("\n%s\n", name)) == NULL)
+		char *name = *(char **) list_nth(here, i);
+		bool lacks_there = false;
+
+		for (int k = 0; k < list_length(there); k++)
+			lacks_there |= strcmp(name, *(char **) list_nth(there, k)) == 0;
+		if (!lacks_there)
 			return name;
 	}
 	return NULL;
@@ -214,14 +220,19 @@ static char *
 refusal_by_extension(const HaStatus *status)
 {
 	static Oid next = InvalidOid;
-	char *rows = ask(ha_config_member(&status->config, status->id), psprintf(DATABASES_SQL, next));
+	const HaMember *self = ha_config_member(&status->config, status->id);
+	List *rows;
 
-	for (char *row; (row = strsep(&rows, "\n")) != NULL && strchr(row, '\t') != NULL; next++)
+	if (!ha_monitor_ask_rows(self, HA_LOGIN_DATABASE, HA_SQL(DATABASES_SQL, ha_pgconn_number(next).text), ASK_LIMIT_MS,
+							 &rows, &why))
+		return NULL;
+	for (int i = 0; i < list_length(rows); i++, next++)
 	{
-		const char *database = strchr(row, '\t') + 1;
+		char **row = list_nth(rows, i);
+		const char *database = row[1];
 		const char *name = lacking_extension(status, database);
 
-		next = atooid(row);
+		next = atooid(row[0]);
 		if (name != NULL)
 			return psprintf("its machine lacks the extension %s of the database %s: install it", name, database);
 	}

@@ -36,7 +36,7 @@ ha_monitor_ask_members(const char *query, HaMemberAnswer take, void *arg)
 
 		if (!(member->flags & HA_MEMBER_DATA) || member->id == status->id)
 			continue;
-		answer = ha_monitor_ask(member, name, query, ASK_LIMIT_MS, &why);
+		answer = ha_monitor_ask(member, name, HA_SQL(query), ASK_LIMIT_MS, &why);
 		take(arg, member->name, answer, answer == NULL ? pnstrdup(why.text, WHY_SIZE - 1) : NULL);
 		if (answer != NULL)
 			pfree(answer);
