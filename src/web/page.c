@@ -9,18 +9,18 @@
 
 /* symbol, path, file, type */
 #define FILES(X) \
-	X(html, "/", "web/index.html", "text/html") \
-	X(style, "/style.css", "web/style.css", "text/css") \
-	X(words, "/words.js", "web/words.js", "text/javascript") \
-	X(draw, "/draw.js", "web/draw.js", "text/javascript") \
-	X(parts, "/parts.js", "web/parts.js", "text/javascript") \
-	X(uplot, "/vendor/uPlot.iife.min.js", "web/vendor/uPlot.iife.min.js", "text/javascript") \
-	X(uplot_style, "/vendor/uPlot.min.css", "web/vendor/uPlot.min.css", "text/css") \
-	X(chart, "/chart.js", "web/chart.js", "text/javascript") \
-	X(period, "/period.js", "web/period.js", "text/javascript") \
-	X(activity, "/activity.js", "web/activity.js", "text/javascript") \
-	X(activity_style, "/activity.css", "web/activity.css", "text/css") \
-	X(page, "/page.js", "web/page.js", "text/javascript")
+	X(html, "/", "src/web/page/index.html", "text/html") \
+	X(style, "/style.css", "src/web/page/style.css", "text/css") \
+	X(words, "/words.js", "src/web/page/words.js", "text/javascript") \
+	X(draw, "/draw.js", "src/web/page/draw.js", "text/javascript") \
+	X(parts, "/parts.js", "src/web/page/parts.js", "text/javascript") \
+	X(uplot, "/vendor/uPlot.iife.min.js", "src/web/page/vendor/uPlot.iife.min.js", "text/javascript") \
+	X(uplot_style, "/vendor/uPlot.min.css", "src/web/page/vendor/uPlot.min.css", "text/css") \
+	X(chart, "/chart.js", "src/web/page/chart.js", "text/javascript") \
+	X(period, "/period.js", "src/web/page/period.js", "text/javascript") \
+	X(activity, "/activity.js", "src/web/page/activity.js", "text/javascript") \
+	X(activity_style, "/activity.css", "src/web/page/activity.css", "text/css") \
+	X(page, "/page.js", "src/web/page/page.js", "text/javascript")
 
 #define FILE_BYTES(symbol, path, file, type) \
 	__asm__(".pushsection .rodata\n.globl ha_page_" #symbol "\n.hidden ha_page_" #symbol "\nha_page_" #symbol \

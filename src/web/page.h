@@ -1,5 +1,5 @@
 /*
- * page.h: /now.json and /history.json, from which the page (web/) is drawn; docs/reference/http.md describes them.
+ * page.h: /now.json and /history.json, from which the page (page/) is drawn; docs/reference/http.md describes them.
  *
  * All comes from the board. Who led and what changed is told by the cluster's events, so it outlives this process; the
  * trend begins with it. Texts from the database are valid UTF-8 on one line here, whatever they were.
@@ -61,7 +61,7 @@ extern void ha_page_remember(HaPage *page, int64_t wall_us);
 extern json_t *ha_page_now(const HaPage *page, const char *cluster, int64_t wall_us, bool trusted);
 extern json_t *ha_page_history(const HaPage *page, int64_t wall_us);
 
-/* A file of web/, built into the program; NULL = there is none of this path. */
+/* A file of page/, built into the program; NULL = there is none of this path. */
 extern const char *ha_page_file(const char *path, const char **type);
 
 #endif

@@ -31,7 +31,7 @@ sub kind_of
 	return 'perl' if $path =~ /\.(?:pl|pm)$/ || $first_line =~ /^#!.*\bperl\b/;
 	return 'shell' if $path =~ /\.sh$/ || $first_line =~ /^#!.*\b(?:ba)?sh\b/;
 	return 'python' if $path =~ /\.py$/ || $first_line =~ /^#!.*\bpython3?\b/;
-	return 'make' if $path =~ /(?:^|\/)Makefile$/;
+	return 'make' if $path =~ /(?:(?:^|\/)Makefile|\.mk)$/;
 	return 'text';
 }
 

@@ -19,7 +19,7 @@ my $net = HaNet->new(names => [qw(n1 n2 w1)], run => sub { system(@_) == 0 or di
 }
 
 my $vip = HaNet::ip(100);
-my $script = Cwd::abs_path('scripts/pg_haops_vip');
+my $script = Cwd::abs_path('packaging/scripts/pg_haops_vip');
 my $cluster = Networked->new(nodes => 2, witnesses => 1, sync => 1, options => <<"CONF");
 pg_haops.election_timeout = 2s
 pg_haops.heartbeat_interval = 100ms

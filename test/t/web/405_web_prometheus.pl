@@ -44,7 +44,7 @@ all_have_data('no slot of a healthy cluster counts as inactive',
 
 my %variable = (job => 'shop', instance => '.+', __rate_interval => '1m');
 my @ours = map { $_->{expr} =~ s/\$(\w+)/$variable{$1}/gr }
-  map { @{ $_->{targets} } } @{ decode_json(text_of('grafana/dashboard.json'))->{panels} };
+  map { @{ $_->{targets} } } @{ decode_json(text_of('packaging/grafana/dashboard.json'))->{panels} };
 all_have_data(@ours . ' queries of our dashboard', @ours);
 
 my @theirs = (
