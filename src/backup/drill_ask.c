@@ -170,20 +170,21 @@ static bool
 ask_amcheck(HaRestore *restore, HaFault *fault)
 {
 	HaQuestion question = {.database = HA_LOGIN_DATABASE,
-						   .script = "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2"
-									 " AND 2 = (SELECT count(*) FROM pg_available_extensions"
-									 " WHERE name IN ('amcheck', 'pageinspect'))"};
+						   .script = "SELECT count(*) = 2 FROM pg_available_extensions"
+									 " WHERE name IN ('amcheck', 'pageinspect')"};
 	json_t *cluster = ha_repository_note(restore->plan->catalog->repository, "cluster");
 	HaPath formats = ha_path("formats=%s", ha_json_text(cluster, "formats"));
-	char *all = ha_restore_ask(restore, &question, fault);
-	char *rest = all;
-	bool ok = all != NULL &&
-		(all[0] != '\0' ||
-		 ha_fault(fault, NULL, "PostgreSQL's extension amcheck or pageinspect is not installed on this machine"));
+	char *installed = ha_restore_ask(restore, &question, fault);
+	char *all = NULL;
+	bool ok = installed != NULL &&
+		(installed[0] == 't' ||
+		 ha_fault(fault, NULL, "PostgreSQL's extension amcheck or pageinspect is not installed on this machine")) &&
+		(all = ha_restore_list_databases(restore, fault)) != NULL;
 
-	for (const char *database; ok && (database = strsep(&rest, "\n")) != NULL;)
+	for (const char *database = all; ok && database[0] != '\0'; database += strlen(database) + 1)
 		ok = ask_indexes(restore, database, formats.text, fault) && ha_drill_check_heap(restore, database, fault);
 	json_decref(cluster);
+	free(installed);
 	free(all);
 	return ok && ask_tables(restore, fault);
 }

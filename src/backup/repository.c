@@ -53,6 +53,9 @@ ha_repository_say(const HaRepository *repository, const char *format, ...)
 	va_start(args, format);
 	vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
+	/* A name that a user has chosen must not begin a line of its own, or steer the terminal. */
+	for (char *c = text; *c != '\0'; c++)
+		*c = (char) ((unsigned char) *c < ' ' ? '?' : *c);
 	repository->teller.tell(repository->teller.self, text);
 }
 

@@ -69,6 +69,9 @@ extern bool ha_restore_client(HaRestore *restore, const HaQuestion *question, in
 /* Its output, without the last line's end; to be freed. NULL with a fault. */
 extern char *ha_restore_ask(HaRestore *restore, const HaQuestion *question, HaFault *fault);
 
+/* Each name ends with a zero byte, and an empty name ends the list. The list is to be freed, and NULL with a fault. */
+extern char *ha_restore_list_databases(HaRestore *restore, HaFault *fault);
+
 /* restore_table.c: opens it, and prints SQL that makes TABLE_restored. `database` NULL: the one that has the table. */
 extern bool ha_restore_print_table(HaRestore *restore, const char *table, const char *database, HaFault *fault);
 

@@ -52,8 +52,8 @@ static const char settings[] = "listen_addresses = ''\n"
 
 /*
  * Nobody knows the name of a superuser who may log in, and single-user mode needs none. What was set for databases and
- * roles must neither stop a question nor run code before it. A name that is not printable UTF-8 could not be listed,
- * and is replaced.
+ * roles must neither stop a question nor run code before it. A name that is not UTF-8 could not be listed, and is
+ * replaced.
  */
 static const char opening[] =
 	"SET search_path = pg_catalog, pg_temp\n"
@@ -64,7 +64,7 @@ static const char opening[] =
 	"UPDATE pg_database SET datallowconn = true, datconnlimit = -1, datacl = NULL"
 	" WHERE datname <> 'template0' AND datconnlimit <> -2\n"
 	"UPDATE pg_database SET datname = 'database_' || oid || '_' || left(gen_random_uuid()::text, 8)"
-	" WHERE encode(namesend(datname), 'hex') !~ '^([2-7].|(c[2-9a-f]|d.|e0[ab].|ed[89].|(e[1-9abcef]|"
+	" WHERE encode(namesend(datname), 'hex') !~ '^([0-7].|(c[2-9a-f]|d.|e0[ab].|ed[89].|(e[1-9abcef]|"
 	"f0[9ab].|f48.|f[1-3][89ab].)[89ab].)[89ab].)*$'\n";
 
 static bool
@@ -343,4 +343,14 @@ ha_restore_ask(HaRestore *restore, const HaQuestion *question, HaFault *fault)
 		text[length - 1] = '\0';
 	close(output);
 	return text;
+}
+
+char *
+ha_restore_list_databases(HaRestore *restore, HaFault *fault)
+{
+	HaQuestion question = {.database = HA_LOGIN_DATABASE,
+						   .script = "\\pset recordsep_zero\n"
+									 "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2"};
+
+	return ha_restore_ask(restore, &question, fault);
 }

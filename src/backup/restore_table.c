@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "backup/restore.h"
-#include "pgtools/login.h"
 
 /* Three letters: its kind; u if it or a partition is unlogged or foreign; c if other tables inherit from it. */
 static const char find[] =
@@ -63,11 +62,11 @@ static const char print[] =
 
 /* A database in which the name can't even be asked for, because of its encoding, has no such table. */
 static bool
-find_database(HaRestore *restore, HaQuestion *question, char *all, char kind[4], HaFault *fault)
+find_database(HaRestore *restore, HaQuestion *question, const char *all, char kind[4], HaFault *fault)
 {
 	const char *found = NULL;
 
-	while ((question->database = strsep(&all, "\n")) != NULL)
+	for (question->database = all; question->database[0] != '\0'; question->database += strlen(question->database) + 1)
 	{
 		char *answer = ha_restore_ask(restore, question, fault);
 		bool has = answer != NULL && answer[0] != '\0';
@@ -95,20 +94,14 @@ bool
 ha_restore_print_table(HaRestore *restore, const char *table, const char *database, HaFault *fault)
 {
 	HaPath variable = ha_path("table=%s", table);
-	HaQuestion question = {.database = HA_LOGIN_DATABASE,
-						   .by_reader = true,
-						   .script =
-							   "SELECT datname FROM pg_catalog.pg_database WHERE datallowconn AND datconnlimit <> -2",
-						   .variable = variable.text};
+	HaPath only = ha_path("%s%c", database != NULL ? database : "", '\0'); /* This is a list of one name. */
+	HaQuestion question = {.by_reader = true, .users_path = true, .script = find, .variable = variable.text};
 	char kind[4] = "";
-	char *all = !ha_restore_open(restore, fault) ? NULL :
-		database != NULL						 ? strdup(database) :
-												   ha_restore_ask(restore, &question, fault);
-	bool ok;
+	char *all = NULL;
+	bool ok = ha_restore_open(restore, fault) &&
+		(database != NULL || (all = ha_restore_list_databases(restore, fault)) != NULL) &&
+		find_database(restore, &question, database != NULL ? only.text : all, kind, fault);
 
-	question.script = find;
-	question.users_path = true;
-	ok = all != NULL && find_database(restore, &question, all, kind, fault);
 	if (ok && (strchr("rp", kind[0]) == NULL || kind[1] != 'p'))
 		ok = ha_fault(fault, "--table takes a table whose rows are all in the WAL, or one partition",
 					  kind[1] == 'u' ?

@@ -278,7 +278,8 @@ sub create
 	my ($self, $sync, @options) = @_;
 	my $node = $self->add_node('n1');
 
-	$self->run_ok('pg_haops', 'create', '--data', $self->data('n1'), '--name', 'n1', '--cluster', 'story',
+	$self->run_ok('pg_haops', 'create', '--data', $self->data('n1'), '--name', 'n1', '--cluster',
+		$ENV{PG_HAOPS_CLUSTER_NAME} // 'story',
 		'--address', $self->place('n1', 'port'), '--peer', $self->place('n1', 'peer'), '--initdb',
 		($sync ? ('--sync', $sync) : ()), @options, @CACHED);
 	$self->settle_conf($node);
