@@ -42,9 +42,9 @@ The program pg_haops and the virtual IP script. This is all that a witness needs
 
 %install
 %{__make} install DESTDIR=%{buildroot} WERROR= DOCS= PG_CONFIG=%{pgconfig}
-install -D -t %{buildroot}%{_bindir} pg_haops scripts/pg_haops_vip
-install -D -m 644 systemd/pg_haops-pgdg.conf %{buildroot}%{dropin}/pg_haops.conf
-install -m 644 systemd/pg_haops-witness.service %{buildroot}%{_unitdir}
+install -D -t %{buildroot}%{_bindir} pg_haops packaging/scripts/pg_haops_vip
+install -D -m 644 packaging/systemd/pg_haops-pgdg.conf %{buildroot}%{dropin}/pg_haops.conf
+install -m 644 packaging/systemd/pg_haops-witness.service %{buildroot}%{_unitdir}
 install -D -m 644 packaging/completion.bash %{buildroot}%{_datadir}/bash-completion/completions/pg_haops
 install -d %{buildroot}%{_mandir}/man1 %{buildroot}/var/lib/pg_haops
 packaging/manual ./pg_haops >%{buildroot}%{_mandir}/man1/pg_haops.1
@@ -76,7 +76,7 @@ systemctl daemon-reload >/dev/null 2>&1 || :
 
 %files -n %{sname}
 %license LICENSE
-%doc README.md README.zh-CN.md CHANGELOG.md docs systemd
+%doc README.md README.zh-CN.md CHANGELOG.md docs packaging/systemd
 %{_bindir}/pg_haops*
 %{_mandir}/man1/pg_haops.1*
 %{_datadir}/bash-completion/completions/pg_haops

@@ -27,11 +27,11 @@ sub all_have_data
 
 $cluster->sql('n1', 'CREATE EXTENSION pg_haops; CREATE TABLE t (i int)');
 $cluster->sql('n1', "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_type = 'pg_haops sampler'");
-$cluster->run_ok(qw(promtool check rules grafana/rules.yml));
+$cluster->run_ok(qw(promtool check rules packaging/grafana/rules.yml));
 is(($cluster->run(qw(promtool test rules test/t/web/rules_test.yml)))[0], 0, 'alerts last through a long outage');
 my ($job) = text_of('docs/monitoring.md') =~ /```yaml\n(.*?)```/s;
 $job =~ s/10\.0\.0\.(\d):8008/$cluster->web("n$1")/ge;
-$job =~ s{- rules.yml}{- $ENV{PWD}/grafana/rules.yml};
+$job =~ s{- rules.yml}{- $ENV{PWD}/packaging/grafana/rules.yml};
 open(my $conf, '>', "$dir/prometheus.yml") or die $!;
 print $conf "global: {scrape_interval: 1s, evaluation_interval: 1s}\n$job";
 close $conf;

@@ -1,5 +1,5 @@
 # For "promtool test rules": the alerts last as long as the outage. Job "other" is not ours.
-rule_files: [../../../grafana/rules.yml]
+rule_files: [../../../packaging/grafana/rules.yml]
 evaluation_interval: 5m
 tests:
   - interval: 5m
