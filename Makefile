@@ -162,8 +162,9 @@ build/$(1)/%.o: src/%.c pg_haops.control
 	@mkdir -p $$(@D)
 	$$(CC_$(1)) $$(COMMON_FLAGS) $$(KIND_FLAGS) $$(VARIANT_$(1)) -MMD -MP -c $$< -o $$@
 
-# The files of the page are built into the program.
+# The files of the page, and two drop-ins for systemd, are built into the program.
 build/$(1)/web/page.o: $$(wildcard $$(PAGE)/*)
+build/$(1)/cli/service/unit_text.o: packaging/systemd/pg_haops.conf packaging/systemd/pg_haops-pgdg.conf
 endef
 $(eval $(call variant_rule,lib))
 
@@ -180,15 +181,37 @@ pg_haops: $(CLI_UNITS:%=build/lib/%.o) $(LIBHAOPS) build/server/version
 	$(CC) $(LDFLAGS) -Wl,--as-needed -o $@ $(filter %.o,$^) $(LIBHAOPS) $(HAOPS_LIBS)
 
 ifneq ($(PGXS),)
-.PHONY: install-program uninstall-program
+.PHONY: install-program install-local-files uninstall-program
 install: install-program
 install-program: all
 	$(MKDIR_P) '$(DESTDIR)$(bindir)'
 	$(INSTALL_PROGRAM) pg_haops '$(DESTDIR)$(bindir)/pg_haops'
 	$(INSTALL_SCRIPT) packaging/scripts/pg_haops_vip '$(DESTDIR)$(bindir)/pg_haops_vip'
 
+# The manual page, the completions and a link to the program go where man and the shells look, whichever PostgreSQL
+# this is built for. An account that cannot write there gets the rest. LOCAL_PREFIX= leaves them out.
+LOCAL_PREFIX ?= /usr/local
+LOCAL = '$(DESTDIR)$(LOCAL_PREFIX)'
+MANUAL_PAGE = $(LOCAL)/share/man/man1/pg_haops.1
+BASH_COMPLETION = $(LOCAL)/share/bash-completion/completions/pg_haops
+ZSH_COMPLETION = $(LOCAL)/share/zsh/site-functions/_pg_haops
+install: $(if $(LOCAL_PREFIX),install-local-files)
+install-local-files: install-program
+	@if command -v perl >/dev/null && mkdir -p $(LOCAL)/bin 2>/dev/null && [ -w $(LOCAL)/bin ]; then \
+		set -e; \
+		install -D -m 644 packaging/completion.bash $(BASH_COMPLETION); \
+		install -D -m 644 packaging/completion.zsh $(ZSH_COMPLETION); \
+		packaging/manual ./pg_haops | install -D -m 644 /dev/stdin $(MANUAL_PAGE); \
+		[ -e '$(DESTDIR)/usr/bin/pg_haops' ] || [ $(LOCAL)/bin -ef '$(DESTDIR)$(bindir)' ] || \
+			ln -sf '$(bindir)/pg_haops' $(LOCAL)/bin; \
+	else \
+		echo 'The manual page and the completions were left out: they need perl and a writable LOCAL_PREFIX.'; \
+	fi
+
 uninstall: uninstall-program
 uninstall-program:
+	$(if $(LOCAL_PREFIX),-[ "$$(readlink $(LOCAL)/bin/pg_haops)" != '$(bindir)/pg_haops' ] || \
+		rm -f $(LOCAL)/bin/pg_haops $(MANUAL_PAGE) $(BASH_COMPLETION) $(ZSH_COMPLETION))
 	rm -f '$(DESTDIR)$(bindir)/pg_haops' '$(DESTDIR)$(bindir)/pg_haops_vip' \
 		$(addprefix '$(DESTDIR)$(docdir)/$(docmoduledir)'/, $(notdir $(DOCS)))
 endif

@@ -31,7 +31,7 @@ if ($ENV{DRILL})
 	my $backup = HaBackup->new($cluster);
 
 	$backup->start;
-	$story->until_taken($vendors[0], qr/was restored/);
+	$story->until_taken($vendors[0], qr/was restored|已恢复到/);
 	HaBackup::write_file("$folder/drill.html",
 		HTTP::Tiny->new->get("http://127.0.0.1:$receiver->{ready}{http}/?channel=$vendors[0]&last=1")->{content});
 	exit;

@@ -41,7 +41,7 @@ The program pg_haops and the virtual IP script. This is all that a witness needs
 %make_build WERROR= PG_CONFIG=%{pgconfig}
 
 %install
-%{__make} install DESTDIR=%{buildroot} WERROR= DOCS= PG_CONFIG=%{pgconfig}
+%{__make} install DESTDIR=%{buildroot} WERROR= DOCS= LOCAL_PREFIX= PG_CONFIG=%{pgconfig}
 install -D -t %{buildroot}%{_bindir} pg_haops packaging/scripts/pg_haops_vip
 install -D -m 644 packaging/systemd/pg_haops-pgdg.conf %{buildroot}%{dropin}/pg_haops.conf
 install -m 644 packaging/systemd/pg_haops-witness.service %{buildroot}%{_unitdir}

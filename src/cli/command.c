@@ -22,7 +22,59 @@
 #define TEXT_SIZE 2048
 #define WORD_MAX 32
 
+const char *ha_command_example;
+
+/* A command that has the option `name` also takes it under `other`, if `command` is NULL or its own name. */
+static const struct
+{
+	const char *other;
+	const char *name;
+	const char *command;
+} synonyms[] = {{"pgdata", "data"},
+				{"state", "data", "witness"},
+				{"join", "through", "witness"},
+				{"join", "through", "backup-server"},
+				{"listen", "peer", "witness"}};
+
+#define SYNONYM_COUNT ((int) (sizeof(synonyms) / sizeof(synonyms[0])))
+
+/* This function returns the option's index, or -1. */
+static int
+find_option(const HaCommand *command, const char *name)
+{
+	for (int i = 0; command->options[i].name != NULL; i++)
+	{
+		if (strcmp(command->options[i].name, name) == 0)
+			return i;
+	}
+	return -1;
+}
+
+static int
+find_synonym(const HaCommand *command, int synonym)
+{
+	const char *only = synonyms[synonym].command;
+
+	return only == NULL || strcmp(only, command->name) == 0 ? find_option(command, synonyms[synonym].name) : -1;
+}
+
 /* ---- Help ---- */
+
+static void
+show_synonyms(const HaCommand *command)
+{
+	const char *separator = "\nOther names: ";
+
+	for (int i = 0; i < SYNONYM_COUNT; i++)
+	{
+		if (find_synonym(command, i) < 0)
+			continue;
+		printf("%s%s--%s for --%s", separator, i == 0 ? "-D and " : "", synonyms[i].other, synonyms[i].name);
+		separator = i == 1 ? ",\n" : ", ";
+	}
+	if (separator[0] == ',')
+		puts(".");
+}
 
 static void
 show_option(const char *name, const char *argument, const char *help)
@@ -49,10 +101,14 @@ show_option(const char *name, const char *argument, const char *help)
 static void
 show_help(const HaCommand *command)
 {
-	printf("Usage: pg_haops %s %s\n\n%s\n\nOptions:\n", command->name, command->synopsis, command->help);
+	printf("Usage: pg_haops %s %s\n\n%s\n\n", command->name, command->synopsis, command->help);
+	if (ha_command_example != NULL)
+		printf("Example: pg_haops %s\n\n", ha_command_example);
+	puts("Options:");
 	for (const HaOption *option = command->options; option->name != NULL; option++)
 		show_option(option->name, option->argument, option->help);
 	show_option("help", NULL, "show this; so does -h");
+	show_synonyms(command);
 	printf("\nExit codes: 0 done, 1 failed, 2 wrong command line, 3 the cluster is not well.\n");
 }
 
@@ -228,22 +284,52 @@ take_option(const HaCommand *command, const HaOption *option, char *text)
 	}
 }
 
+static void
+list_options(const HaCommand *command, struct option known[OPTIONS_MAX + SYNONYM_COUNT + 2])
+{
+	int count = 0;
+
+	known[count++] = (struct option){"help", no_argument, NULL, HELP_CODE};
+	for (int i = 0; command->options[i].name != NULL && i < OPTIONS_MAX; i++)
+		known[count++] = (struct option){command->options[i].name,
+										 command->options[i].argument != NULL ? required_argument : no_argument, NULL,
+										 i};
+	for (int i = 0; i < SYNONYM_COUNT; i++)
+	{
+		if (find_synonym(command, i) >= 0)
+			known[count++] = (struct option){synonyms[i].other, required_argument, NULL, find_synonym(command, i)};
+	}
+}
+
+/* A script that types -h HOST, as for psql, must not take the exit code of the help for that of a healthy cluster. */
+static bool
+refuse_host(const HaCommand *command)
+{
+	ha_command_misuse(command, "-h shows the help, and takes no host%s",
+					  find_option(command, "through") >= 0 ? "; name a member with --through and --key" : "");
+	return false;
+}
+
 bool
 ha_command_read(const HaCommand *command, int argc, char **argv, int *operand, HaExit *code)
 {
-	struct option known[OPTIONS_MAX + 2] = {{"help", no_argument, NULL, HELP_CODE}};
+	struct option known[OPTIONS_MAX + SYNONYM_COUNT + 2] = {{0}};
+	int data = find_option(command, "data");
 	int found;
 
-	for (int i = 0; command->options[i].name != NULL && i < OPTIONS_MAX; i++)
-	{
-		known[i + 1] = (struct option){command->options[i].name,
-									   command->options[i].argument != NULL ? required_argument : no_argument, NULL, i};
-	}
+	list_options(command, known);
 	optind = 0;
 	opterr = 0;
 	*code = HA_EXIT_USAGE;
-	while ((found = getopt_long(argc, argv, command->words > 0 ? "h" : "+h", known, NULL)) != -1)
+	while ((found = getopt_long(argc, argv, command->words > 0 ? "h::D:" : "+h::D:", known, NULL)) != -1)
 	{
+		if (found == 'h' && (optarg != NULL || (optind < argc && argv[optind][0] != '-')))
+			return refuse_host(command);
+		if (found == 'D' && data < 0)
+		{
+			not_understood(command, "-D");
+			return false;
+		}
 		if (found == HELP_CODE || found == 'h')
 		{
 			show_help(command);
@@ -255,7 +341,7 @@ ha_command_read(const HaCommand *command, int argc, char **argv, int *operand, H
 			not_understood(command, argv[optind > 1 ? optind - 1 : 1]);
 			return false;
 		}
-		if (!take_option(command, &command->options[found], optarg))
+		if (!take_option(command, &command->options[found == 'D' ? data : found], optarg))
 			return false;
 	}
 	*operand = optind;
@@ -271,6 +357,33 @@ ha_command_read(const HaCommand *command, int argc, char **argv, int *operand, H
 		return false;
 	}
 	return true;
+}
+
+void
+ha_command_words(const HaCommand *command, const char *words[HA_COMMAND_WORDS_MAX])
+{
+	static char text[OPTIONS_MAX][2][WORD_MAX];
+	int count = 0;
+
+	words[count++] = command->name;
+	for (int i = 0; command->options[i].name != NULL && i < OPTIONS_MAX; i++)
+	{
+		const HaOption *option = &command->options[i];
+		const char *value = option->kind == HA_OPTION_TEXT ? *(const char **) option->value : NULL;
+
+		if (option->kind == HA_OPTION_NUMBER && *(long *) option->value >= option->min)
+		{
+			snprintf(text[i][1], WORD_MAX, "%ld", *(long *) option->value);
+			value = text[i][1];
+		}
+		if (value == NULL && !(option->kind == HA_OPTION_FLAG && *(bool *) option->value))
+			continue;
+		snprintf(text[i][0], WORD_MAX, "--%s", option->name);
+		words[count++] = text[i][0];
+		if (value != NULL)
+			words[count++] = value;
+	}
+	words[count] = NULL;
 }
 
 /* ---- Speaking ---- */

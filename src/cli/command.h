@@ -67,6 +67,14 @@ typedef struct HaCommand
  */
 extern bool ha_command_read(const HaCommand *command, int argc, char **argv, int *operand, HaExit *code);
 
+/* This function writes the name and the options that have a value now, as words that end with NULL.
+ * It leaves out options that can be repeated. */
+#define HA_COMMAND_WORDS_MAX 128
+extern void ha_command_words(const HaCommand *command, const char *words[HA_COMMAND_WORDS_MAX]);
+
+/* main() sets the example that a command's help shows. */
+extern const char *ha_command_example;
+
 /* One of a command's words as a number; false after telling why not. */
 extern bool
 ha_command_number(const HaCommand *command, const char *name, const char *text, long min, long max, long *number);

@@ -9,6 +9,8 @@
 extern int ha_cmd_create(int argc, char **argv);
 extern int ha_cmd_join(int argc, char **argv);
 extern int ha_cmd_replace(int argc, char **argv);
+extern int ha_cmd_service(int argc, char **argv);
+extern int ha_cmd_stop(int argc, char **argv);
 extern int ha_cmd_status(int argc, char **argv);
 extern int ha_cmd_address(int argc, char **argv);
 extern int ha_cmd_relocate(int argc, char **argv);

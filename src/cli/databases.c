@@ -13,7 +13,8 @@
 /* Names may be in any encoding. A limit of -2 marks an interrupted DROP DATABASE. */
 #define DATABASES_SQL \
 	"SET client_encoding = 'SQL_ASCII';" \
-	" SELECT oid, datistemplate, datallowconn, datname" \
+	" SELECT oid, datistemplate, datallowconn, datname," \
+	" pg_encoding_max_length(encoding) = 1 OR pg_encoding_to_char(encoding) = 'UTF8'" \
 	" FROM pg_database WHERE datname <> 'template0' AND datconnlimit <> -2 ORDER BY datname"
 
 static HaPgTarget
@@ -72,6 +73,7 @@ read_row(const PGresult *result, int row, HaDatabase *database)
 	database->oid = strtoul(ha_pgconn_text(result, row, 0), NULL, 10);
 	database->is_template = ha_pgconn_is_true(result, row, 1);
 	database->allows_connections = ha_pgconn_is_true(result, row, 2);
+	database->takes_script = ha_pgconn_is_true(result, row, 4);
 	for (size_t i = 0; name[i] != '\0' && i < sizeof(database->name) - 1; i++)
 	{
 		database->name[i] = name[i];

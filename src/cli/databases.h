@@ -14,6 +14,7 @@ typedef struct HaDatabase
 	unsigned long oid;
 	bool is_template;
 	bool allows_connections;
+	bool takes_script; /* The install script is in UTF-8, which is invalid in other multibyte encodings. */
 	char name[HA_DATABASE_NAME_SIZE];  /* in any encoding */
 	char label[HA_DATABASE_NAME_SIZE]; /* the name as printable UTF-8 */
 } HaDatabase;

@@ -9,6 +9,7 @@
 
 #include "cli/launch.h"
 #include "cli/machine.h"
+#include "cli/service/server.h"
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/process.h"
@@ -122,14 +123,32 @@ ha_launch_server(const HaLocal *local, const char *log, HaFault *fault)
 	else if (!ha_files_path(path, local->state, "server.log"))
 		return ha_fault(fault, NULL, "the path of the server's log is too long");
 	server_log.begin = size_of(path);
+	if (ha_server_keeps_command_line())
+	{
+		snprintf(path, PATH_MAX, "%s", log != NULL ? log : ha_path("journalctl -u %s", ha_server_unit()).text);
+		return ha_server_start(fault);
+	}
 	if (log == NULL && ha_machine_log() != NULL)
-		return ha_machine_control(true, fault) ||
+		return ha_server_start(fault) ||
 			fault_with_log(fault, true, "the member is set up, and can be started again",
 						   "pg_ctlcluster could not start the server");
 	if (ha_files_path(program, local->programs, "pg_ctl") && ha_process_run(&job, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
 	return ha_fault(fault, "check the server log", "the server could not be started: pg_ctl %s (log: %s)", why, path);
+}
+
+bool
+ha_launch_member(const HaLocal *local, const char *log, bool as_service, HaFault *fault)
+{
+	HaFault ignored;
+
+	if (!as_service || ha_server_install(local, log, fault))
+		return ha_launch_server(local, as_service && ha_machine_log() != NULL ? NULL : log, fault);
+	snprintf(fault->hint, sizeof(fault->hint),
+			 "the member is set up, and its server %s; fix the cause, and run pg_haops service",
+			 ha_launch_server(local, log, &ignored) ? "runs" : "is stopped");
+	return false;
 }
 
 /* Has the member the place that is waited for? */

@@ -8,8 +8,11 @@
 #include "member/local.h"
 
 /* By pg_ctl, in the background, its output in `log` (NULL: server.log in the state directory). Does not wait. One that
- * pg_lsclusters shows is started by pg_ctlcluster, unless `log` is given. */
+ * pg_lsclusters shows is started by pg_ctlcluster, unless `log` is given. Root starts one with a unit by systemd. */
 extern bool ha_launch_server(const HaLocal *local, const char *log, HaFault *fault);
+
+/* With `as_service`, this function installs the unit first. If that fails, it starts the server all the same. */
+extern bool ha_launch_member(const HaLocal *local, const char *log, bool as_service, HaFault *fault);
 
 /*
  * Until the cluster has a leader, and this member is it (lead) or votes and receives its WAL; or its server ends. A

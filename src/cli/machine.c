@@ -12,15 +12,16 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/machine.h"
+#include "cli/service/unit.h"
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/path.h"
 #include "common/process.h"
+#include "pgtools/pure/conf.h"
 
 #define LIST_US (30 * 1000 * HA_US_PER_MS)
 #define CONTROL_US (600 * 1000 * HA_US_PER_MS)
@@ -31,6 +32,7 @@ typedef struct Listed
 {
 	int major;
 	char name[64];
+	int port;
 	HaPath data;
 	HaPath log;
 } Listed;
@@ -44,7 +46,7 @@ typedef struct List
 } List;
 
 static const Listed *located;
-static int controller = -1;
+static List listed;
 
 /* ---- Finding ---- */
 
@@ -77,7 +79,7 @@ hear(void *self, const char *line)
 		list->log_column = (size_t) (strstr(line, "Log file") - line);
 	}
 	else if (list->log_column > list->data_column && strlen(line) > list->log_column && list->count < LISTED_MAX &&
-			 sscanf(line, "%2d %63s", &server->major, server->name) == 2)
+			 sscanf(line, "%2d %63s %5d", &server->major, server->name, &server->port) >= 2)
 	{
 		server->data = trimmed(line + list->data_column, list->log_column - list->data_column);
 		server->log = trimmed(line + list->log_column, strlen(line + list->log_column));
@@ -88,21 +90,21 @@ hear(void *self, const char *line)
 static const List *
 listed_servers(void)
 {
-	static List list;
 	const char *const argv[] = {"/usr/bin/pg_lsclusters", NULL};
 	const HaProcessJob job = {.argv = argv,
 							  .keep_environment = true,
 							  .errors_apart = true,
 							  .limit_us = LIST_US,
 							  .line = hear,
-							  .self = &list};
+							  .self = &listed};
 	HaProcessEnd end;
 	glob_t found;
 
+	listed.count = 0;
 	if (glob(ha_path("%s/*/*/postgresql.conf", configurations()).text, 0, NULL, &found) == 0)
 		(void) ha_process_run(&job, &end);
 	globfree(&found);
-	return &list;
+	return &listed;
 }
 
 static HaPath
@@ -151,12 +153,15 @@ ha_machine_locate(HaLocalPlaces *places, HaFault *fault)
 {
 	static HaPath config;
 	static HaPath programs;
+	static HaPath served;
 	const List *list = listed_servers();
 	HaFault ignored;
 	int major = 0;
 
 	if (places->data == NULL)
 		places->data = getenv("PGDATA");
+	if (places->data == NULL && (served = ha_unit_only_member()).text[0] != '\0')
+		places->data = served.text;
 	if (places->data == NULL && !choose(list, fault))
 		return false;
 	for (int i = 0; i < list->count && places->data != NULL; i++)
@@ -185,10 +190,73 @@ ha_machine_log(void)
 	return located != NULL ? located->log.text : NULL;
 }
 
+HaPath
+ha_machine_absolute(const char *path)
+{
+	HaPath rest = whole(path);
+	HaPath real;
+
+	for (size_t length = strlen(rest.text); length > 1 && rest.text[length - 1] == '/';)
+		rest.text[--length] = '\0';
+	for (const char *slash = rest.text + strlen(rest.text); slash != NULL && slash > rest.text;
+		 slash = memrchr(rest.text, '/', (size_t) (slash - rest.text)))
+	{
+		if (realpath(ha_path("%.*s", (int) (slash - rest.text), rest.text).text, real.text) != NULL)
+			return ha_path("%s%s", real.text, slash);
+	}
+	return rest;
+}
+
 /* ---- Starting and stopping ---- */
 
+HaPath
+ha_machine_unit(void)
+{
+	return ha_path("postgresql@%d-%s.service", located->major, located->name);
+}
+
+static HaPath
+start_conf(const Listed *server)
+{
+	return ha_path("%s/%d/%s/start.conf", configurations(), server->major, server->name);
+}
+
 static bool
-control(bool start, HaFault *fault)
+has_start_mode(const Listed *server, const char *mode)
+{
+	char *text = ha_files_read(start_conf(server).text, 1 << 16, NULL);
+	const char *rest = text != NULL ? text : "auto\n";
+	bool found = false;
+
+	for (HaSpan line; ha_conf_next(&rest, &line);)
+		found = found || ha_conf_is(ha_conf_name(line), mode);
+	free(text);
+	return found;
+}
+
+bool
+ha_machine_check_startable(HaFault *fault)
+{
+	return located == NULL || !has_start_mode(located, "disabled") ||
+		ha_fault(fault, "write auto into that file", "\"%s\" says disabled", start_conf(located).text);
+}
+
+bool
+ha_machine_check_port(int port, HaFault *fault)
+{
+	for (const Listed *other = listed.server; other < listed.server + listed.count; other++)
+	{
+		if (other != located && other->port == port && has_start_mode(other, "auto"))
+			return ha_fault(
+				fault,
+				ha_path("use that server, or another port, or write manual into %.300s", start_conf(other).text).text,
+				"the server %d/%s would take port %d at the next boot", other->major, other->name, port);
+	}
+	return true;
+}
+
+bool
+ha_machine_control(bool start, HaFault *fault)
 {
 	HaPath major = ha_path("%d", located->major);
 	const char *const argv[] = {"/usr/bin/pg_ctlcluster", major.text, located->name, start ? "start" : "stop", NULL};
@@ -200,47 +268,6 @@ control(bool start, HaFault *fault)
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
 	return ha_fault(fault, NULL, "pg_ctlcluster %d %s %s %s", located->major, located->name, argv[3], why);
-}
-
-/* It ends with its parent, whose end of the socket then closes. Ctrl-C is for the parent, which may need it yet. */
-static bool
-start_controller(HaFault *fault)
-{
-	int pair[2];
-	pid_t pid = socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) == 0 ? fork() : -1;
-	char start;
-
-	if (pid < 0)
-		return ha_fault(fault, NULL, "no process can be started: %s", strerror(errno));
-	close(pair[pid == 0 ? 0 : 1]);
-	controller = pair[0];
-	if (pid > 0)
-		return true;
-	setsid();
-	while (recv(pair[1], &start, 1, 0) == 1)
-	{
-		HaFault said = {.text = ""};
-
-		(void) control(start != 0, &said);
-		send(pair[1], &said, sizeof(said), MSG_NOSIGNAL);
-	}
-	_exit(0);
-}
-
-bool
-ha_machine_control(bool start, HaFault *fault)
-{
-	char asked = start ? 1 : 0;
-	ssize_t count = -1;
-
-	if (controller < 0)
-		return control(start, fault);
-	if (send(controller, &asked, 1, MSG_NOSIGNAL) == 1)
-	{
-		while ((count = recv(controller, fault, sizeof(*fault), 0)) < 0 && errno == EINTR)
-			continue;
-	}
-	return count == sizeof(*fault) ? fault->text[0] == '\0' : ha_fault(fault, NULL, "pg_ctlcluster could not be run");
 }
 
 /* ---- The owner ---- */
@@ -282,8 +309,14 @@ leave_terminal(void)
 	close(fd);
 }
 
+const struct passwd *
+ha_machine_owner(const char *data)
+{
+	return owner_of(whole(data));
+}
+
 bool
-ha_machine_become_owner(HaLocalPlaces *places, bool controls, HaFault *fault)
+ha_machine_become_owner(HaLocalPlaces *places, HaFault *fault)
 {
 	static HaPath kept[4];
 	const char **path[4] = {&places->data, &places->config, &places->key, &places->programs};
@@ -296,8 +329,6 @@ ha_machine_become_owner(HaLocalPlaces *places, bool controls, HaFault *fault)
 		(is_of_another(places->config, owner) ||
 		 is_of_another(ha_path("%s/postgresql.conf", places->config).text, owner)))
 		return ha_fault(fault, NULL, "\"%s\" and \"%s\" have different owners", places->config, places->data);
-	if (controls && located != NULL && !start_controller(fault))
-		return false;
 	for (int i = 0; i < 4; i++)
 	{
 		if (*path[i] == NULL)
@@ -305,6 +336,12 @@ ha_machine_become_owner(HaLocalPlaces *places, bool controls, HaFault *fault)
 		kept[i] = whole(*path[i]);
 		*path[i] = kept[i].text;
 	}
+	return ha_machine_become(owner, fault);
+}
+
+bool
+ha_machine_become(const struct passwd *owner, HaFault *fault)
+{
 	leave_terminal();
 	setenv("SUDO_USER", "root", 0); /* for the events, which say who asked */
 	setenv("HOME", owner->pw_dir, 1);

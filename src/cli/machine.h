@@ -8,23 +8,43 @@
 #ifndef HA_CLI_MACHINE_H
 #define HA_CLI_MACHINE_H
 
+#include <pwd.h>
+
+#include "common/path.h"
 #include "member/local.h"
 
 /*
  * Fills in what `places` leaves open: the data directory by PGDATA, or as the only listed one, or the only member among
- * them; configuration and programs by the data directory. places->data stays NULL when nothing is listed. A fault when
+ * them, or the only one with a unit of ours; configuration and programs by the data directory.
+ * places->data stays NULL when nothing is listed. A fault when
  * there are several.
  */
 extern bool ha_machine_locate(HaLocalPlaces *places, HaFault *fault);
 
 /*
  * Root becomes the owner of the data directory, for good; nothing happens to another user. A relative path in `places`
- * keeps its meaning. With `controls`, a child stays root for ha_machine_control(), and can do nothing else.
+ * keeps its meaning.
  */
-extern bool ha_machine_become_owner(HaLocalPlaces *places, bool controls, HaFault *fault);
+extern bool ha_machine_become_owner(HaLocalPlaces *places, HaFault *fault);
+extern bool ha_machine_become(const struct passwd *account, HaFault *fault);
+
+/* This function returns whom root would become for that data directory, or NULL. */
+extern const struct passwd *ha_machine_owner(const char *data);
+
+/* This function resolves links as far as the path exists. */
+extern HaPath ha_machine_absolute(const char *path);
 
 /* The log file of the server that was located, NULL unless it is a listed one. */
 extern const char *ha_machine_log(void);
+
+/* This function returns the unit of a listed server. */
+extern HaPath ha_machine_unit(void);
+
+/* This function fails if a listed server may not be started, because its start.conf says so. */
+extern bool ha_machine_check_startable(HaFault *fault);
+
+/* This function fails if another listed server would take that port at boot. */
+extern bool ha_machine_check_port(int port, HaFault *fault);
 
 /* Starts or stops a listed server, and waits for that. */
 extern bool ha_machine_control(bool start, HaFault *fault);

@@ -10,6 +10,7 @@
 
 #include "cli/machine.h"
 #include "cli/reach.h"
+#include "cli/setup/defaults.h"
 #include "common/path.h"
 #include "common/pure/foreign_message.h"
 #include "pgtools/member_query.h"
@@ -92,7 +93,7 @@ open_local(HaReach *reach, HaFault *fault)
 {
 	const HaMember *self;
 
-	if (!ha_machine_become_owner(&reach->places, false, fault))
+	if (!ha_machine_become_owner(&reach->places, fault))
 		return false;
 	reach->is_standalone = reach->allows_standalone && is_standalone(&reach->places);
 	if (reach->is_standalone)
@@ -148,7 +149,7 @@ ha_reach_become_with_key(HaLocalPlaces *places, HaKey *key, HaFault *fault)
 	const struct passwd *owner;
 	struct stat file;
 
-	if (!ha_machine_become_owner(places, true, fault))
+	if (!ha_machine_become_owner(places, fault))
 		return false;
 	/* Any account can make a directory that looks like a server's. */
 	owner = lends && geteuid() != 0 && places->key != NULL && read ? getpwuid(geteuid()) : NULL;
@@ -170,6 +171,7 @@ ha_reach_open(HaReach *reach, const HaCommand *command, HaExit *code)
 
 	*code = HA_EXIT_USAGE;
 	reach->limit_us = (HaUs) reach->timeout_s * 1000 * HA_US_PER_MS;
+	ha_member_shorten_limit(reach->limit_us);
 	if (reach->through != NULL && reach->places.data != NULL)
 	{
 		ha_command_misuse(command, "--data and --through are two ways to the cluster: give one");
@@ -187,7 +189,7 @@ ha_reach_open(HaReach *reach, const HaCommand *command, HaExit *code)
 			ha_command_misuse(command, "--through needs --key");
 			return false;
 		}
-		if (!ha_reach_address(command, "through", reach->through, 0, host, &port))
+		if (!ha_reach_address(command, "through", reach->through, HA_DEFAULTS_PEER_PORT, host, &port))
 			return false;
 	}
 	ha_process_catch_signals();

@@ -40,8 +40,7 @@ typedef struct HaReach
 	 "directory of a member on this machine; default:\nPGDATA, or the one that pg_lsclusters shows", \
 	 0, \
 	 0}, \
-		{"through", HA_OPTION_TEXT, &(reach).through, "HOST:PORT", "or the peer address of any member, with --key", 0, \
-		 0}, \
+		{"through", HA_OPTION_TEXT, &(reach).through, "HOST[:PORT]", "or the peer address of any member, with --key"}, \
 		{"key", HA_OPTION_TEXT, &(reach).places.key, "FILE", "the cluster's key file", 0, 0}, \
 		{"config", \
 		 HA_OPTION_TEXT, \

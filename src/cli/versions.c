@@ -62,7 +62,10 @@ ha_versions_are_mixed(const HaVersions *versions, const HaConfig *config, char *
 static bool
 applies(HaExtensionAction action, const HaDatabase *database)
 {
-	return action != HA_EXTENSION_INSTALL || database->allows_connections;
+	if (action == HA_EXTENSION_INSTALL && database->allows_connections && !database->takes_script)
+		ha_command_say("database %s: skipped, because its encoding cannot hold the extension; it is watched without it",
+					   database->label);
+	return action != HA_EXTENSION_INSTALL || (database->allows_connections && database->takes_script);
 }
 
 static void

@@ -73,6 +73,15 @@ open_error(int error_number)
 	}
 }
 
+/* Root trusts the files of the account that has become root for this command. */
+static bool
+has_run_sudo(uid_t account)
+{
+	const char *caller = getenv("SUDO_UID");
+
+	return getuid() == 0 && geteuid() == 0 && caller != NULL && strtoul(caller, NULL, 10) == account;
+}
+
 static HaPrivate
 check_file(int fd)
 {
@@ -82,7 +91,7 @@ check_file(int fd)
 		return HA_PRIVATE_FAILED;
 	if (!S_ISREG(about.st_mode))
 		return HA_PRIVATE_NOT_A_FILE;
-	if (about.st_uid != geteuid() && about.st_uid != 0)
+	if (about.st_uid != geteuid() && about.st_uid != 0 && !has_run_sudo(about.st_uid))
 		return HA_PRIVATE_OWNER;
 	return (about.st_mode & 0077) != 0 ? HA_PRIVATE_RIGHTS : HA_PRIVATE_OK;
 }

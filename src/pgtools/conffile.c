@@ -14,8 +14,8 @@
 
 #define FILE_BYTES_MAX ((size_t) 4 * 1024 * 1024)
 
-static const char mark_begin[] = "# ---- pg_haops: written by its program; changes between these marks are lost ----";
-static const char mark_end[] = "# ---- pg_haops: end ----";
+static const char mark_begin[] = HA_CONF_MARK_BEGIN;
+static const char mark_end[] = HA_CONF_MARK_END;
 
 /* The mark that is a whole line, perhaps the last one without its end; NULL when it is not there. */
 static const char *

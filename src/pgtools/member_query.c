@@ -9,7 +9,13 @@
 #include <stdlib.h>
 #include <openssl/evp.h>
 
-#define USUAL_LIMIT_US (10 * HA_SECOND_US)
+static HaUs usual_limit_us = 10 * HA_SECOND_US;
+
+void
+ha_member_shorten_limit(HaUs limit_us)
+{
+	usual_limit_us = limit_us < usual_limit_us ? limit_us : usual_limit_us;
+}
 
 HaPgTarget
 ha_member_login(const HaMemberLogin *login)
@@ -36,10 +42,18 @@ name_member(const HaMember *member, HaFault *fault)
 HaPgTarget
 ha_member_target(const HaKey *key, const HaMember *member)
 {
-	HaPgTarget target = ha_member_login(&(HaMemberLogin){key, member, "pg_haops", .limit_us = USUAL_LIMIT_US});
+	HaPgTarget target = ha_member_login(&(HaMemberLogin){key, member, "pg_haops", .limit_us = usual_limit_us});
 
 	target.explain = name_member;
 	return target;
+}
+
+void
+ha_member_explain_unknown_order(const HaMember *member, HaFault *fault)
+{
+	if (ha_fault_has_sqlstate(fault, HA_SQLSTATE_UNDEFINED_OBJECT))
+		ha_fault(fault, "install this version there, and run pg_haops upgrade", "%s runs an older version of pg_haops",
+				 member->name);
 }
 
 #define PIECE_BYTES (18 * 1024 * 1024) /* a login for each: a usual segment is one. A multiple of 3, for base 64 */

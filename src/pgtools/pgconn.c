@@ -74,8 +74,16 @@ static bool
 query_fault(const PGconn *conn, const PGresult *result, HaFault *fault)
 {
 	const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+	const char *message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+	const char *detail = PQresultErrorField(result, PG_DIAG_MESSAGE_DETAIL);
 
-	ha_pgconn_fault(conn, "a query failed", fault);
+	if (message == NULL)
+		ha_pgconn_fault(conn, "a query failed", fault);
+	else
+		ha_fault(fault, PQresultErrorField(result, PG_DIAG_MESSAGE_HINT), "%s%s%s", message, detail != NULL ? ": " : "",
+				 detail != NULL ? detail : "");
+	ha_fault_clean(fault->text);
+	ha_fault_clean(fault->hint);
 	snprintf(fault->sqlstate, sizeof(fault->sqlstate), "%s", sqlstate != NULL ? sqlstate : "");
 	return false;
 }

@@ -59,8 +59,8 @@ ha_systemd_unit_find(pid_t postmaster, HaSystemdUnit *unit)
 	output = ha_path("%.*s", (int) child.output_bytes, child.output);
 	restart = value_after(output.text, "Restart=");
 	snprintf(unit->restart, sizeof(unit->restart), "%.*s", (int) strcspn(restart, "\n"), restart);
-	unit->notify = strstr(output.text, "Type=notify") != NULL &&
-		strtol(value_after(output.text, "MainPID="), NULL, 10) == postmaster;
+	unit->is_main = strtol(value_after(output.text, "MainPID="), NULL, 10) == postmaster;
+	unit->notify = strstr(output.text, "Type=notify") != NULL && unit->is_main;
 	return child.exit_code == 0 && unit->restart[0] != '\0';
 }
 

@@ -11,6 +11,7 @@ typedef struct HaSystemdUnit
 {
 	char name[256];
 	char restart[32]; /* its Restart= */
+	bool is_main;	  /* The server is its main process. */
 	bool notify;	  /* Type=notify, and the server is its main process */
 } HaSystemdUnit;
 

@@ -19,7 +19,6 @@
 #define BLOCK_SIZE HA_SETTINGS_BLOCK_SIZE
 
 /* What a member needs at least, and what its copies of WAL are bounded by. */
-#define SENDERS_MIN 20
 #define KEEP_MB_MIN 256
 #define SLOT_KEEP "16GB"
 
@@ -220,8 +219,8 @@ add_needs(const HaLocal *local, const HaControl *control, const HaSettingsWishes
 	return add_library(local, wishes->statements, block, fault) &&
 		add_if(local, "wal_level", "minimal", "replica", block, fault) &&
 		add_if(local, "hot_standby", "off", "on", block, fault) &&
-		add_at_least(local, "max_wal_senders", SENDERS_MIN, "", block, fault) &&
-		add_at_least(local, "max_replication_slots", SENDERS_MIN, "", block, fault) &&
+		add_at_least(local, "max_wal_senders", HA_SETTINGS_SENDERS_MIN, "", block, fault) &&
+		add_at_least(local, "max_replication_slots", HA_SETTINGS_SENDERS_MIN, "", block, fault) &&
 		add_at_least(local, "max_worker_processes", HA_SETTINGS_WORKERS_MIN, "", block, fault) &&
 		add_at_least(local, "wal_keep_size", KEEP_MB_MIN, "MB", block, fault) &&
 		add_if(local, "max_slot_wal_keep_size", "-1", SLOT_KEEP, block, fault) &&

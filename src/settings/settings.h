@@ -8,10 +8,10 @@
 #define HA_SETTINGS_SETTINGS_H
 
 #include "member/local.h"
+#include "pgtools/pure/conf.h"
 
 #define HA_SETTINGS_BLOCK_SIZE 8192
 #define HA_SETTINGS_GIVEN_MAX 32
-#define HA_SETTINGS_WORKERS_MIN 21 /* ours, the default of max_parallel_workers, and some for subscriptions */
 
 typedef struct HaSettingsWishes
 {
@@ -29,11 +29,18 @@ typedef struct HaSettingsWishes
 /* The text of a configuration file, which the caller frees; NULL when it can't be read. */
 extern char *ha_settings_read(const char *directory, const char *name);
 
-/*
- * Settings that would keep a member from ever leading, or that the cluster must rule, but stand in
- * postgresql.auto.conf. Nothing is changed.
- */
+/* Settings that would keep a member from ever leading. Nothing is changed. */
 extern bool ha_settings_check(const HaLocal *local, bool may_lead, HaFault *fault);
+
+/* These functions find the lines of postgresql.auto.conf that set what the cluster must rule. */
+extern bool ha_settings_overrides_cluster(HaSpan line);
+extern bool ha_settings_check_auto_conf(const HaLocal *local, HaFault *fault);
+
+/*
+ * This function moves those lines to the end of postgresql.conf, where they keep their effect, and removes a standby's
+ * source of WAL. With `command_line` it also moves the settings of the server's last start. The server may run.
+ */
+extern bool ha_settings_gather(const HaLocal *local, bool command_line, bool dry_run, HaTeller teller, HaFault *fault);
 
 /* One of those checks: pg_rewind reads every file of its source but those below a pgsql_tmp, and fails at a socket. */
 extern bool ha_settings_check_sockets(const HaLocal *local, HaFault *fault);

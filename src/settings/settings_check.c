@@ -29,8 +29,8 @@ const char *const ha_settings_ruled[] = {"primary_conninfo",
 										 "wal_log_hints",
 										 NULL};
 
-static bool
-overrides_cluster(HaSpan line)
+bool
+ha_settings_overrides_cluster(HaSpan line)
 {
 	HaSpan name = ha_conf_name(line);
 	HaSpan value = ha_conf_value(line);
@@ -40,8 +40,8 @@ overrides_cluster(HaSpan line)
 	return ha_conf_is_one_of(name, ha_settings_ruled) && !ha_conf_equals(line, HA_CONFFILE_NO_TARGET);
 }
 
-static bool
-check_auto_conf(const HaLocal *local, HaFault *fault)
+bool
+ha_settings_check_auto_conf(const HaLocal *local, HaFault *fault)
 {
 	char *text = ha_settings_read(local->data, "postgresql.auto.conf");
 	const char *rest = text != NULL ? text : "";
@@ -51,7 +51,7 @@ check_auto_conf(const HaLocal *local, HaFault *fault)
 	{
 		HaSpan name = ha_conf_name(line);
 
-		if (overrides_cluster(line))
+		if (ha_settings_overrides_cluster(line))
 			snprintf(names + strlen(names), sizeof(names) - strlen(names), "%.*s, ", name.length, name.at);
 	}
 	free(text);
@@ -132,7 +132,7 @@ ha_settings_check(const HaLocal *local, bool may_lead, HaFault *fault)
 		strstr(local->key_file, "/pgsql_tmp") == NULL)
 		return ha_fault(fault, "move pg_haops.key_file and pg_haops.state_directory outside of the data directory",
 						"the key \"%s\" would be in every base backup", local->key_file);
-	return check_auto_conf(local, fault) && ha_settings_check_sockets(local, fault) && check_hba_place(local, fault) &&
+	return ha_settings_check_sockets(local, fault) && check_hba_place(local, fault) &&
 		check_setting(local, "fsync", "on", lost, fault) &&
 		check_setting(local, "full_page_writes", "on", lost, fault) &&
 		(!may_lead || check_setting(local, "recovery_min_apply_delay", "0", late, fault)) &&

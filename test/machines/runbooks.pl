@@ -97,6 +97,8 @@ must("cp -a --parents build/lib/[!s]* build/lib/s[!i]* build/server $builder/srv
 types(builder => "cd /srv/tree && PG_HAOPS_REUSE_BUILD=$reuse make -s deb");
 is(on(builder => 'lintian --allow-root --fail-on error,warning /srv/tree/build/packages/*.deb'), '',
 	'lintian accepts them');
+must("rm -rf build/machines; mkdir -p build/machines; cp $builder/srv/tree/build/packages/*.deb build/machines")
+  if $base eq '/';    # test/machines/reboot installs them.
 ($major) = on(builder => 'ls /srv/tree/build/packages') =~ /postgresql-(\d+)-/;
 
 # The machines reach no mirror, so what apt fetches for the packages is fetched here.
@@ -119,7 +121,7 @@ for my $name (sort keys %address)
 	my $root = overlay($name, $base);
 
 	must("cp -r $builder/srv/tree/build/packages $root/srv/
-		cp test/machines/scp test/machines/systemctl $root/usr/local/bin
+		cp test/machines/scp $root/usr/local/bin; cp test/machines/systemctl $root/bin
 		cd $root; rm -rf etc/postgresql/* var/lib/postgresql/* etc/apt/sources.list etc/apt/sources.list.d/* run/systemd
 		echo 'deb [trusted=yes] file:/srv/packages ./' >etc/apt/sources.list
 		od -An -N16 -tx1 /dev/urandom | tr -d ' ' >etc/machine-id");
@@ -235,8 +237,9 @@ sub for_this_release
 # Each section starts from the state that the previous one leaves.
 my @order = (
 	'Create the cluster', 'Add a standby', 'Add a witness', 'Check the cluster', 'Choose the commit mode', 'Clients',
-	'Change settings', 'Change client authentication', 'Minor upgrade', 'Test a failover', 'Jobs on the leader only',
-	'Replace a node', 'Change an address', 'Back to plain PostgreSQL', 'From repmgr or Patroni', 'Major upgrade');
+	'Change settings', 'Change client authentication', 'Stop the whole cluster', 'Minor upgrade',
+	'Test a failover', 'Jobs on the leader only', 'Replace a node', 'Change an address',
+	'Back to plain PostgreSQL', 'From repmgr or Patroni', 'Major upgrade');
 my %sections;
 
 for my $name (qw(first-cluster.md applications.md failover.md runbooks.md upgrade.md migration.md))

@@ -55,6 +55,7 @@ sub commands
 		$help .= (HaOps->run(qw(pg_haops drill --fault kill --help)))[1] if $command eq 'drill';
 		push @lines, "command $command", map { "flag $command " . s/ .$/ VALUE/r }
 			$help =~ /^  (--[a-z-]+(?: [^ a-z])?)/mg;
+		push @lines, map { "flag $command $_ VALUE" } $help =~ /(-D(?= and --)|--[a-z]+(?= for --))/g;
 		push @lines, map { "command config $_" } $help =~ /^  ([a-z]+)/mg if $command eq 'config';
 	}
 	return @lines;
@@ -98,13 +99,17 @@ sub collect
 	$json{$_} = ($backup->run($_, '--json'))[1] for qw(drill backups);
 	$json{ $_->[0] } = ($cluster->run('pg_haops', @$_, '--json', '--data', $cluster->data('n1')))[1]
 	  for [qw(status --events)], ['doctor'], ['events'];
+	$cluster->run_ok(qw(pg_haops config set work_mem=5MB --data), $cluster->data('n1'));
+	$json{ join '_', @$_ } = ($cluster->run('pg_haops', @$_, '--json', '--data', $cluster->data('n1')))[1]
+	  for [qw(channel list)], [qw(config hba show)], map { [ 'config', $_ ] } qw(show diff history);
 	$json{$_} = $cluster->ask('n1', $_)->{content} for qw(/primary /cluster);
 	$json{webhook} = ($story->until_taken('webhook', qr/surface/))[0]{body};
 	$cluster->until_true(sub { -e "$hook.env" }, 'the hook has run');
 	return [
 		split(/\n/, $story->sql($CATALOG)), commands(), web($cluster),
 		map({ "hook $_" } HaBackup::read_file("$hook.env") =~ /^(HAOPS_\w+)=/mg),
-		grep { !/[.]thing$/ } map { json_keys("$_ ", scalar JSON::XS->new->incr_parse($json{$_})) } keys %json
+		grep { !/[.]thing$|[.]local[.]/ }
+		  map { json_keys("$_ ", scalar JSON::XS->new->incr_parse($json{$_})) } keys %json
 	  ], $cluster, $backup;
 }
 

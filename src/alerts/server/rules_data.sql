@@ -209,9 +209,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'1 min', '1 min', '15 s', 'leader', '{}', '{}', '{}',
 	$$SELECT count(*) AS value FROM pg_catalog.pg_stat_activity a WHERE a.backend_type = 'client backend'$$,
 	'{node}: {value} client connections',
-	'An example of a rule of your own: change its threshold, and enable it.',
+	'More clients are connected than the threshold of this rule allows.',
 	'{node}：{value} 个客户端连接',
-	'自定义规则示例：修改阈值后启用。',
+	'客户端连接数超过了该规则的阈值。',
 	'TABLE haops.connections;', false, true);
 
 -- These run in every watched database, where haops.alert_rule and haops.alerts are not the ones in use.

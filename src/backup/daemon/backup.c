@@ -124,12 +124,12 @@ identify(HaBackupServer *server, HaBackupMember join, HaFault *fault)
 	PGresult *result;
 
 	if (join.port == 0)
-		return ha_fault(fault, "name a member with --join", "\"%s\" is new", repository->directory);
+		return ha_fault(fault, "name a member with --through", "\"%s\" is new", repository->directory);
 	result = ha_pgconn_query(ha_backup_target(server, join, HA_LOGIN_DATABASE), HA_SQL(sql), fault);
 	if (result == NULL)
 	{
 		snprintf(fault->hint, sizeof(fault->hint),
-				 "--join is the address of a member's PostgreSQL, whose pg_hba.conf "
+				 "--through is the address of a member's PostgreSQL, whose pg_hba.conf "
 				 "must let " HA_LOGIN_BACKUP " in from here; the key must be of the cluster's present one");
 		return false;
 	}
@@ -252,7 +252,16 @@ open_server(HaBackupServer *server, const HaBackupOrder *order, bool may_be_new,
 		!(ha_repository_has_stanza(repository) ? finds_stanza(repository, fault) : is_not_lost(server, join, fault)))
 		return false;
 	return server->board->member[0].port != 0 || join.port != 0 ||
-		ha_fault(fault, "name one with --join", "no member of the cluster is known");
+		ha_fault(fault, "name one with --through", "no member of the cluster is known");
+}
+
+bool
+ha_backup_check(const HaBackupOrder *order, HaTeller teller, HaFault *fault)
+{
+	static HaBackupServer server;
+
+	umask(077);
+	return open_server(&server, order, true, teller, fault) && is_the_only_one(&server, fault);
 }
 
 bool

@@ -44,6 +44,9 @@ typedef struct HaBackupOrder
 	const char *restore_command; /* reads the cluster's own archive */
 } HaBackupOrder;
 
+/* This function makes the checks with which ha_backup_run() begins. The process must end afterwards. */
+extern bool ha_backup_check(const HaBackupOrder *order, HaTeller teller, HaFault *fault);
+
 /* Until this process is told to end. False when it can't begin. */
 extern bool ha_backup_run(const HaBackupOrder *order, HaTeller teller, HaFault *fault);
 

@@ -87,7 +87,8 @@ look_at_source(Take *take, HaFault *fault)
 {
 	/* Each row has the same first three columns, and then a tablespace, if there is one. */
 	static const char sql[] =
-		"SELECT * FROM (SELECT sum(pg_tablespace_size(oid)), " HA_BACKUP_DIGEST_SQL ","
+		"SET client_encoding = 'SQL_ASCII';" /* The paths must keep their bytes. */
+		" SELECT * FROM (SELECT sum(pg_tablespace_size(oid)), " HA_BACKUP_DIGEST_SQL ","
 		" (SELECT 'zstd' = ANY (enumvals) FROM pg_settings WHERE name = 'wal_compression') FROM pg_tablespace) server"
 		" LEFT JOIN (SELECT oid, replace(pg_tablespace_location(oid), '=', '\\=') FROM pg_tablespace"
 		" WHERE pg_tablespace_location(oid) LIKE '/%') tablespace ON true";

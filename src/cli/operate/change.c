@@ -1,26 +1,21 @@
 /*
  * change.c: see change.h.
  */
-#include <errno.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include "cli/operate/change.h"
+#include "cli/operate/rules_change.h"
 #include "common/path.h"
 #include "settings/bring.h"
 #include "common/clock.h"
-#include "common/files.h"
 #include "common/moment.h"
 #include "pgtools/pgconn.h"
 #include "common/process.h"
 #include "status/pure/members.h"
 
 #define AGAIN_US (50 * HA_US_PER_MS)
-#define WORDS_SIZE 200
 
 static HaPgTarget
 target_of(const HaChange *change, const HaMember *member)
@@ -48,11 +43,14 @@ ha_change_read(HaChange *change, HaFault *fault)
 #define TRY_SQL "DO LANGUAGE pg_haops_try $1"
 #define STORE_SQL "DO LANGUAGE pg_haops_store $1"
 
-/* *asked: those that have answered. */
+/* *asked: those that have answered. A node that is down checks rules by itself, before it applies them. */
 static bool
-try_everywhere(const HaChange *change, const char *text, HaSet *asked, HaFault *fault)
+try_everywhere(const HaChange *change, const char *text, const char *changes, HaSet *asked, HaFault *fault)
 {
 	const HaConfig *config = &change->leader->config;
+	const char *rest = changes;
+	bool has_settings = ha_ledger_next_setting(&rest, &(HaSpan){0});
+	int locked_out = 0;
 
 	for (uint32_t i = 0; i < config->member_count; i++)
 	{
@@ -62,15 +60,20 @@ try_everywhere(const HaChange *change, const char *text, HaSet *asked, HaFault *
 			continue;
 		if (ha_pgconn_value(target_of(change, member), HA_SQL("SELECT 1"), NULL, 0, fault))
 			*asked |= ha_set_of(member->id);
+		else if (!has_settings)
+			ha_command_say("%s does not answer; it gets the rules when it returns", member->name);
 		else if (!change->force)
 			return ha_fault(fault, "with --force, that member gets the change unchecked when it returns",
 							"%s can't try the change: its PostgreSQL does not answer, or refuses the login",
 							member->name);
-		if (ha_set_has(*asked, member->id) &&
+		if (has_settings && ha_set_has(*asked, member->id) &&
 			!ha_pgconn_value(target_of(change, member), HA_SQL_LITERALS(TRY_SQL, text), NULL, 0, fault))
 			return false;
+		if (ha_rules_change_has_rules(changes) && ha_set_has(*asked, member->id) &&
+			!ha_rules_change_try(change->reach, member, text, &locked_out, fault))
+			return false;
 	}
-	return true;
+	return locked_out == 0 || change->force || ha_rules_change_confirm(fault);
 }
 
 static bool
@@ -147,16 +150,6 @@ add_line(char *changes, HaSpan line)
 	return fits;
 }
 
-static void
-find_undoing(const char *ledger, int version, char changes[HA_LEDGER_SIZE])
-{
-	for (HaLedgerEntry entry; ha_ledger_next_entry(&ledger, &entry);)
-	{
-		if (entry.version == version)
-			(void) add_line(changes, entry.before); /* it has come out of a text of that size */
-	}
-}
-
 /* A change that lets no member in any more could never be undone. So the session that has stored it stays for that. */
 static bool
 store_or_take_back(const HaChange *change, struct pg_conn *session, const char *next, HaFault *fault)
@@ -175,7 +168,7 @@ store_or_take_back(const HaChange *change, struct pg_conn *session, const char *
 	ha_process_clear_interrupt();
 	if (ha_pgconn_value(target_of(change, leader_of(change)), HA_SQL("SELECT 1"), NULL, 0, &why))
 		return false;
-	find_undoing(next, ha_ledger_version(next), changes);
+	ha_ledger_undoing(next, ha_ledger_version(next), changes);
 	if (ha_ledger_change(next, changes, "taken back by pg_haops", back) <= 0 ||
 		!ha_pgconn_value(ha_pgconn_session(session, limit_us), HA_SQL_LITERALS(STORE_SQL, back), NULL, 0, fault))
 		return false;
@@ -240,7 +233,7 @@ tell_effect(const HaChange *change, const char *changes, HaSet asked, HaFault *f
 		printf(ha_set_count(ha_config_data(config)) > 1 ? "  -> pg_haops restart --rolling --pending\n" :
 														  "  -> restart its server\n");
 	fflush(stdout);
-	return kept != asked ||
+	return kept != asked || asked == 0 ||
 		ha_fault(fault, "the change is stored anyway; settings not listed above are in effect",
 				 "every member keeps a value of its own");
 }
@@ -270,7 +263,7 @@ ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
 		puts("that changes nothing");
 		return tell_effect(change, changes, ha_config_data(config), fault);
 	}
-	if ((is_first && !nobody_has_settings(change, fault)) || !try_everywhere(change, next, &asked, fault))
+	if ((is_first && !nobody_has_settings(change, fault)) || !try_everywhere(change, next, changes, &asked, fault))
 		return ha_fault_prefix(fault, "nothing was changed: ");
 	if ((is_first && !store(change, first, asked, fault)) || !store(change, next, asked, fault))
 		return false;
@@ -280,101 +273,31 @@ ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
 	{
 		if (ha_members_row(change->leader, member).delayed)
 			printf("but %s gets it only after its delay\n", member->name);
+		else if (ha_set_has(asked, member->id) && ha_rules_change_has_rules(changes) &&
+				 !ha_rules_change_await(change->reach, member, next, fault))
+			return false;
 	}
 	return tell_effect(change, changes, asked, fault);
 }
 
 /* ---- Where changes come from ---- */
 
-/* Not by common/process: it needs the terminal, and takes as long as its user does. */
-static bool
-run_editor(const char *path)
-{
-	const char *const argv[] = {"sh", "-c", "${VISUAL:-${EDITOR:-vi}} \"$0\"", path, NULL};
-	int status;
-	pid_t pid;
-
-	return posix_spawn(&pid, "/bin/sh", NULL, NULL, (char *const *) argv, environ) == 0 &&
-		waitpid(pid, &status, 0) == pid && status == 0;
-}
-
 /* Every old setting goes, unless a later line names it. */
 bool
 ha_change_edit(HaChange *change, char changes[HA_LEDGER_SIZE], HaFault *fault)
 {
-	char path[] = "/tmp/pg_haops.XXXXXX.conf";
-	int fd = mkstemps(path, strlen(".conf"));
+	static char before[HA_LEDGER_SIZE] = "# The settings of the cluster, written as in postgresql.conf.\n";
 	const char *rest = change->ledger;
-	char *text = NULL;
-	bool ok = fd >= 0 && dprintf(fd, "# The settings of the cluster, written as in postgresql.conf.\n") > 0;
+	HaEditor editor;
+	bool ok;
 
-	for (HaSpan line; ok && ha_ledger_next_setting(&rest, &line);)
-		ok = dprintf(fd, "%.*s\n", line.length, line.at) > 0 && add_line(changes, ha_conf_name(line));
-	if (!ok)
-		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
-	close(fd);
-	if (run_editor(path))
-		text = ha_files_read(path, HA_LEDGER_SIZE, NULL);
-	rest = text;
-	ok = text != NULL || ha_fault(fault, "set EDITOR", "the editor has failed; nothing was changed");
+	for (HaSpan line; ha_ledger_next_setting(&rest, &line);)
+		(void) (add_line(before, line) && add_line(changes, ha_conf_name(line)));
+	ok = ha_editor_run(&editor, before, fault);
+	rest = editor.text;
 	for (HaSpan line; ok && ha_ledger_next_setting(&rest, &line);)
 		ok = add_line(changes, line) || ha_fault(fault, NULL, "the settings are too long");
 	ok = ok && ha_change_apply(change, changes, fault);
-	if (ok || text == NULL)
-		unlink(path);
-	else
-		ha_command_say("what you wrote is kept in \"%s\"", path);
-	free(text);
+	ha_editor_end(&editor, ok);
 	return ok;
-}
-
-bool
-ha_change_undo(const HaChange *change, int version, char changes[HA_LEDGER_SIZE], HaFault *fault)
-{
-	const char *rest = change->ledger;
-
-	find_undoing(change->ledger, version != 0 ? version : ha_ledger_version(change->ledger), changes);
-	for (HaLedgerEntry later; version != 0 && ha_ledger_next_entry(&rest, &later) && later.version > version;)
-	{
-		HaSpan name = ha_conf_name(later.after);
-
-		if (ha_conf_find(changes, name).length > 0)
-			return ha_fault(fault, "give the value that you want to pg_haops config set",
-							"version %d has changed %.*s again", later.version, name.length, name.at);
-	}
-	rest = changes;
-	for (HaSpan line; ha_conf_next(&rest, &line);)
-	{
-		char words[WORDS_SIZE];
-
-		ha_bring_words(line.at, line.length, words, sizeof(words));
-		ha_command_say("going back to: %s%s", words,
-					   ha_conf_name(line).length == line.length ? " as each member's files have it" : "");
-	}
-	return changes[0] != '\0' || ha_fault(fault, "pg_haops config history shows them", "there is no such change");
-}
-
-void
-ha_change_show_history(const HaChange *change)
-{
-	const char *rest = change->ledger;
-	int version = 0;
-
-	for (HaLedgerEntry entry; ha_ledger_next_entry(&rest, &entry); version = entry.version)
-	{
-		const HaSpan side[] = {entry.before, entry.after};
-
-		if (entry.version != version)
-			printf("version %d: %.*s\n", entry.version, entry.stamp.length, entry.stamp.at);
-		for (int i = 0; i < 2; i++)
-		{
-			char words[WORDS_SIZE];
-
-			ha_bring_words(side[i].at, side[i].length, words, sizeof(words));
-			if (ha_conf_name(side[i]).length != side[i].length)
-				printf("  %c %s\n", "-+"[i], words);
-		}
-	}
-	if (version == 0)
-		puts("the cluster has no settings of its own yet");
 }

@@ -5,6 +5,7 @@
 #ifndef HA_CLI_OPERATE_CHANGE_H
 #define HA_CLI_OPERATE_CHANGE_H
 
+#include "cli/editor.h"
 #include "cli/reach.h"
 #include "pgtools/pure/ledger.h"
 
@@ -12,7 +13,7 @@ typedef struct HaChange
 {
 	HaReach *reach;
 	const HaStatus *leader;
-	bool force;					 /* members that do not answer are passed over */
+	bool force;					 /* Members that do not answer, and clients that are locked out, do not stop it. */
 	char ledger[HA_LEDGER_SIZE]; /* as the leader has it */
 } HaChange;
 
@@ -23,10 +24,5 @@ extern bool ha_change_apply(HaChange *change, const char *changes, HaFault *faul
 
 /* Lets the user's editor change the settings, and applies what it has left. A refused text is kept. */
 extern bool ha_change_edit(HaChange *change, char changes[HA_LEDGER_SIZE], HaFault *fault);
-
-/* The changes that take one version back; 0: the newest. */
-extern bool ha_change_undo(const HaChange *change, int version, char changes[HA_LEDGER_SIZE], HaFault *fault);
-
-extern void ha_change_show_history(const HaChange *change);
 
 #endif

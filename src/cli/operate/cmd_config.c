@@ -7,6 +7,9 @@
 #include "cli/operate/change.h"
 #include "cli/commands.h"
 #include "cli/compare.h"
+#include "cli/json_output.h"
+#include "cli/operate/config_history.h"
+#include "cli/operate/config_rules.h"
 #include "common/path.h"
 #include "pgtools/conffile.h"
 
@@ -15,12 +18,16 @@ static const char *of_member;
 static HaChange change = {.reach = &reach};
 static char changes[HA_LEDGER_SIZE];
 static long undone;
+static bool as_json;
+static HaAuthFileKind rules_of = HA_AUTH_FILE_KINDS; /* This is the value while the command is about settings. */
 
-static const HaOption options[] = {HA_REACH_OPTIONS(reach),
-								   {"member", HA_OPTION_TEXT, &of_member, "NAME", "show, diff: only this member", 0, 0},
-								   {"force", HA_OPTION_FLAG, &change.force, NULL,
-									"apply the change even if a member does not answer", 0, 0},
-								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+static const HaOption options[] =
+	{HA_REACH_OPTIONS(reach),
+	 {"member", HA_OPTION_TEXT, &of_member, "NAME", "show, diff: only this member", 0, 0},
+	 {"force", HA_OPTION_FLAG, &change.force, NULL,
+	  "apply the change even if a member does not answer,\nor a client would be locked out", 0, 0},
+	 {"json", HA_OPTION_FLAG, &as_json, NULL, "show, diff, history: print JSON", 0, 0},
+	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"config",
 								  "WHAT [OPTION]...",
@@ -30,7 +37,13 @@ static const HaCommand command = {"config",
 								  "  history            the changes, and who made them\n"
 								  "  undo [VERSION]     reverts a change; by default the last one\n"
 								  "  show               the settings in the leader's files, with secrets masked\n"
-								  "  diff               differences from the leader; exit code 3 if there are any",
+								  "  diff               differences from the leader; exit code 3 if there are any\n"
+								  "  hba show           the rules of pg_hba.conf that all nodes share, and local ones\n"
+								  "  hba edit           changes them in your editor, if each node accepts them\n"
+								  "  hba set FILE       replaces them by those in FILE; - is standard input\n"
+								  "  hba history        the changes of these rules\n"
+								  "  hba undo [VERSION]  reverts one; by default the last\n"
+								  "  ident WHAT         does the same for pg_ident.conf",
 								  options,
 								  true,
 								  1};
@@ -38,38 +51,64 @@ static const HaCommand command = {"config",
 static bool
 show(const HaMember *member, HaFault *fault)
 {
+	json_t *files = json_pack("{}");
 	HaShown shown;
 	bool ok = ha_bring_read(&reach.contact.key, member, true, &shown, fault);
 
 	for (int file = 0; ok && file < HA_SHOWN_COUNT; file++)
 	{
 		const char *rest = shown.text[file];
+		json_t *lines = json_array();
 		char words[1024];
 
-		printf("%s# %s of %s\n", file > 0 ? "\n" : "", ha_shown_names[file], member->name);
+		json_object_set_new(files, ha_shown_names[file], lines);
+		if (!as_json)
+			printf("%s# %s of %s\n", file > 0 ? "\n" : "", ha_shown_names[file], member->name);
 		for (HaSpan line; ha_conf_next(&rest, &line);)
 		{
 			ha_bring_words(line.at, line.length, words, sizeof(words));
-			if (file != HA_SHOWN_SETTINGS || ha_conf_find(rest, ha_conf_name(line)).length == 0)
+			if (file == HA_SHOWN_SETTINGS && ha_conf_find(rest, ha_conf_name(line)).length > 0)
+				continue;
+			if (as_json)
+				json_array_append_new(lines, ha_json_output_text(words));
+			else
 				puts(words);
 		}
 	}
+	if (ok && as_json)
+		ha_json_output_print(json_pack("{sssO}", "member", member->name, "files", files));
+	json_decref(files);
 	ha_bring_free(&shown);
 	return ok;
 }
 
+typedef struct Listing
+{
+	const HaMember *member;
+	json_t *differences;
+} Listing;
+
 static void
 print_difference(void *self, HaShownFile file, HaSpan setting, const char *sentence)
 {
-	(void) self;
-	(void) setting;
-	printf("%s: %s\n", ha_shown_names[file], sentence);
+	const Listing *listing = self;
+
+	if (!as_json)
+		printf("%s: %s\n", ha_shown_names[file], sentence);
+	json_array_append_new(listing->differences,
+						  json_pack("{sssssoso}", "member", listing->member->name, "file", ha_shown_names[file],
+									"setting",
+									setting.length > 0 ?
+										ha_json_output_text(ha_path("%.*s", setting.length, setting.at).text) :
+										json_null(),
+									"text", ha_json_output_text(sentence)));
 }
 
 static HaExit
 diff(const HaConfig *config, const HaMember *leader, const HaMember *only)
 {
 	HaExit code = HA_EXIT_OK;
+	json_t *list = json_array();
 	int differences = 0;
 
 	for (uint32_t i = 0; i < config->member_count; i++)
@@ -80,27 +119,37 @@ diff(const HaConfig *config, const HaMember *leader, const HaMember *only)
 
 		if (member == leader || (member->flags & HA_MEMBER_DATA) == 0 || (only != NULL && member != only))
 			continue;
-		if (ha_compare(&reach.contact.key, leader, member, print_difference, NULL, &count, &fault))
+		if (ha_compare(&reach.contact.key, leader, member, print_difference, &(Listing){member, list}, &count, &fault))
 			differences += count;
 		else
 			code = ha_command_fail(&command, &fault);
 	}
-	if (code == HA_EXIT_OK && differences == 0)
+	if (as_json)
+		ha_json_output_print(json_pack("{sssO}", "leader", leader->name, "differences", list));
+	else if (code == HA_EXIT_OK && differences == 0)
 		printf("no difference from %s, which leads\n", leader->name);
+	json_decref(list);
 	return code == HA_EXIT_OK && differences > 0 ? HA_EXIT_UNHEALTHY : code;
 }
 
 static bool
 work_on_ledger(const char *verb, HaFault *fault)
 {
+	bool of_rules = rules_of != HA_AUTH_FILE_KINDS;
+
 	if (!ha_change_read(&change, fault))
 		return false;
+	if (strcmp(verb, "show") == 0)
+		return ha_config_rules_show(&change, rules_of, as_json, fault);
 	if (strcmp(verb, "edit") == 0)
-		return ha_change_edit(&change, changes, fault);
-	if (strcmp(verb, "history") != 0)
-		return (strcmp(verb, "undo") != 0 || ha_change_undo(&change, (int) undone, changes, fault)) &&
+		return of_rules ? ha_config_rules_edit(&change, rules_of, fault) : ha_change_edit(&change, changes, fault);
+	if (strcmp(verb, "undo") == 0)
+		return ha_config_history_undo(change.ledger, rules_of, (int) undone, changes, fault) &&
 			ha_change_apply(&change, changes, fault);
-	ha_change_show_history(&change);
+	if (strcmp(verb, "history") != 0)
+		return of_rules ? ha_config_rules_set(&change, rules_of, changes, fault) :
+						  ha_change_apply(&change, changes, fault);
+	ha_config_history_show(change.ledger, rules_of, as_json);
 	return true;
 }
 
@@ -124,7 +173,7 @@ run(const char *verb)
 	change.leader = &status;
 	if (strcmp(verb, "diff") == 0)
 		return diff(&status.config, leader, named);
-	if (strcmp(verb, "show") != 0)
+	if (strcmp(verb, "show") != 0 || rules_of != HA_AUTH_FILE_KINDS)
 		return work_on_ledger(verb, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
 	return show(named != NULL ? named : leader, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
 }
@@ -162,6 +211,8 @@ read_words(const char *verb, int count, char **word)
 		{
 			bool apart = sets && i + 2 < count && strcmp(word[i + 1], "=") == 0;
 
+			if (strpbrk(word[i + (apart ? 2 : 0)], "\t\r\n") != NULL)
+				return ha_command_misuse(&command, "a setting cannot contain a tab or a line end");
 			ok = read_change(apart ? ha_path("%s=%s", word[i], word[i + 2]).text : ha_command_setting(word[i]), sets);
 			i += apart ? 2 : 0;
 		}
@@ -171,21 +222,46 @@ read_words(const char *verb, int count, char **word)
 		return ha_command_number(&command, "VERSION", word[0], 1, 999999999, &undone) ? HA_EXIT_OK : HA_EXIT_USAGE;
 	if (count == 0 && (looks || strcmp(verb, "edit") == 0 || strcmp(verb, "history") == 0 || strcmp(verb, "undo") == 0))
 		return HA_EXIT_OK;
-	return ha_command_misuse(&command, "say set, reset, edit, history, undo, show or diff");
+	return ha_command_misuse(&command, "say set, reset, edit, history, undo, show, diff, hba or ident");
+}
+
+static HaExit
+read_rules_words(const char *verb, int count, char **word)
+{
+	HaFault fault = {.text = ""};
+
+	if (of_member != NULL)
+		return ha_command_misuse(&command, "--member does not go with hba and ident, which are for all nodes");
+	if (strcmp(verb, "set") == 0 && count == 1)
+		return ha_config_rules_read(rules_of, word[0], changes, &fault) ? HA_EXIT_OK :
+																		  ha_command_fail(&command, &fault);
+	if ((strcmp(verb, "undo") == 0 && count <= 1) ||
+		(count == 0 && (strcmp(verb, "show") == 0 || strcmp(verb, "edit") == 0 || strcmp(verb, "history") == 0)))
+		return read_words(verb, count, word);
+	return ha_command_misuse(&command, "after hba or ident, say show, edit, set FILE, history or undo");
 }
 
 int
 ha_cmd_config(int argc, char **argv)
 {
+	const char *verb;
 	HaExit code;
 	int operand;
 
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
-	code = read_words(argv[operand], argc - operand - 1, argv + operand + 1);
+	verb = argv[operand++];
+	if (strcmp(verb, "hba") == 0 || strcmp(verb, "ident") == 0)
+	{
+		rules_of = verb[0] == 'h' ? HA_AUTH_HBA : HA_AUTH_IDENT;
+		verb = operand < argc ? argv[operand++] : "";
+	}
+	if (as_json && strcmp(verb, "show") != 0 && strcmp(verb, "diff") != 0 && strcmp(verb, "history") != 0)
+		return ha_command_misuse(&command, "--json goes with show, diff and history");
+	code = (rules_of != HA_AUTH_FILE_KINDS ? read_rules_words : read_words)(verb, argc - operand, argv + operand);
 	if (code != HA_EXIT_OK || !ha_reach_open(&reach, &command, &code))
 		return code;
-	code = run(argv[operand]);
+	code = run(verb);
 	ha_reach_close(&reach);
 	return code;
 }

@@ -55,7 +55,7 @@ renew_files(HaFault *fault)
 	HaPostmaster postmaster;
 	HaHard hard;
 
-	if (!ha_machine_become_owner(&reach.places, false, fault) || !ha_local_open(&local, &reach.places, fault))
+	if (!ha_machine_become_owner(&reach.places, fault) || !ha_local_open(&local, &reach.places, fault))
 		return false;
 	if (!ha_legacy_files_are_old(local.config))
 		return puts("this member's files are up to date") >= 0;

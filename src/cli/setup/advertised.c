@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/machine.h"
 #include "common/clock.h"
 #include "common/process.h"
 #include "peer/resolver.h"
@@ -140,6 +141,21 @@ ha_advertised_check(const HaMember *member, HaSettingsWishes *wishes, bool here,
 	}
 	*fault = why;
 	return false;
+}
+
+bool
+ha_advertised_check_port(const HaSettingsWishes *wishes, int own_port, bool at_boot, HaFault *fault)
+{
+	const char *wish = wished(wishes, "port");
+	uint16_t port = wish != NULL ? (uint16_t) strtoul(wish, NULL, 10) : wishes->sql_port;
+	int listener = port != own_port ? listen_on(wishes->sql_host, port) : -1;
+
+	if (listener >= 0)
+		ha_socket_close(listener);
+	else if (port != own_port && errno == EADDRINUSE)
+		return ha_fault(fault, "stop what listens there, or give another port with --address",
+						"port %u is already in use on this machine", port);
+	return !at_boot || ha_machine_check_port(port, fault);
 }
 
 void

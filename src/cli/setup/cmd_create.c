@@ -1,5 +1,5 @@
 /*
- * cmd_create.c: `pg_haops create`: the first member of a new cluster, on a new or a stopped data directory.
+ * cmd_create.c: `pg_haops create`: the first member of a new cluster, on a new or an existing data directory.
  *
  * Everything is looked at before anything is written, and what was written is taken back when a later step fails.
  */
@@ -31,6 +31,10 @@
 #include "cli/setup/advertised.h"
 #include "cli/setup/cmd_create.h"
 #include "cli/etcd_options.h"
+#include "cli/service/server.h"
+#include "cli/setup/defaults.h"
+#include "cli/setup/running.h"
+#include "cli/setup/standbys.h"
 #include "cli/setup/takeover.h"
 #include "etcd/store.h"
 #include "common/clock.h"
@@ -39,7 +43,7 @@
 #define INITDB_LIMIT_US (600 * 1000 * HA_US_PER_MS)
 #define START_US (60 * 1000 * HA_US_PER_MS)
 #define PRIORITY 100
-#define PORT_OF_THE_CONFIGURATION 1 /* --address names none; nobody's PostgreSQL listens on port 1 */
+#define USUAL_CLUSTER "main"
 
 static struct
 {
@@ -56,6 +60,8 @@ static struct
 	bool no_tls;
 	bool lose_unlogged;
 	bool start;
+	bool restart;
+	bool service;
 	bool dry_run;
 	HaOptionList settings;
 	HaOptionList initdb_options;
@@ -69,11 +75,16 @@ static HaTakeover takeover = {.etcd = &etcd};
 
 static const HaOption options[] =
 	{{"data", HA_OPTION_TEXT, &given.places.data, "DIR", "data directory; default: this machine's server", 0, 0},
-	 {"name", HA_OPTION_TEXT, &given.name, "NAME", "the member's name: up to 31 letters, digits, - or _", 0, 0},
-	 {"cluster", HA_OPTION_TEXT, &given.cluster, "NAME", "the cluster's name", 0, 0},
+	 {"name", HA_OPTION_TEXT, &given.name, "NAME",
+	  "the member's name: up to 31 letters, digits, - or _;\ndefault: the host name", 0, 0},
+	 {"cluster", HA_OPTION_TEXT, &given.cluster, "NAME", "the cluster's name; default: cluster_name, or " USUAL_CLUSTER,
+	  0, 0},
 	 {"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
-	  "address of PostgreSQL for clients and members;\ndefault port: the one in its configuration", 0, 0},
-	 {"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "address for messages between members", 0, 0},
+	  "address of PostgreSQL for clients and members; default:\n"
+	  "the one that the standbys use, or this machine's only\none, with the server's port",
+	  0, 0},
+	 {"peer", HA_OPTION_TEXT, &given.peer, "HOST[:PORT]",
+	  "address for messages between members;\ndefault: that address, with its port plus 2000", 0, 0},
 	 {"web", HA_OPTION_TEXT, &given.web, "HOST:PORT", "address for health checks and metrics", 0, 0},
 	 {"initdb", HA_OPTION_FLAG, &given.initdb, NULL,
 	  "create the data directory, with checksums, and\npreload pg_stat_statements if it is installed", 0, 0},
@@ -91,6 +102,9 @@ static const HaOption options[] =
 	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "only show changes and problems; the server may be running", 0,
 	  0},
 	 {"start", HA_OPTION_FLAG, &given.start, NULL, "start the server, and wait until it leads", 0, 0},
+	 {"restart", HA_OPTION_FLAG, &given.restart, NULL, "stop the server if it runs, and start it as a member", 0, 0},
+	 {"service", HA_OPTION_FLAG, &given.service, NULL, "as root: let systemd start it now, at boot, and after\na crash",
+	  0, 0},
 	 {"log", HA_OPTION_TEXT, &given.log, "FILE", "with --start: log file of the server", 0, 0},
 	 {"config", HA_OPTION_TEXT, &given.places.config, "DIR", "directory of postgresql.conf, if not the data directory",
 	  0, 0},
@@ -100,9 +114,10 @@ static const HaOption options[] =
 	 HA_ETCD_OPTIONS_AND_END(given.etcd)};
 
 static const HaCommand command =
-	{"create", "--name NAME --cluster NAME --address HOST[:PORT] --peer HOST:PORT [OPTION]...",
-	 "Creates a cluster. Its first member is a new data directory (--initdb) or that of a stopped\n"
-	 "server. If anything is wrong, nothing is changed.",
+	{"create", "[OPTION]...",
+	 "Creates a cluster. Its first member is a new data directory (--initdb), or an existing\n"
+	 "primary, whose standbys keep replaying. It prints the commands for the other machines.\n"
+	 "If anything is wrong, nothing is changed.",
 	 options, false};
 
 /* ---- What was given ---- */
@@ -116,6 +131,8 @@ typedef struct Plan
 	HaKey key;
 	char etcd_settings[HA_LEDGER_SIZE];
 	bool slots_unlimited; /* until now */
+	HaRunning running;
+	HaStandbys standbys;
 } Plan;
 
 static const char *
@@ -128,6 +145,7 @@ static bool
 read_patroni(HaFault *fault)
 {
 	static HaPath cluster;
+	static HaPath tags;
 
 	cluster = ha_takeover_name(takeover.scope);
 	given.cluster = or_default(given.cluster, &cluster);
@@ -138,9 +156,22 @@ read_patroni(HaFault *fault)
 	given.peer = or_default(given.peer, &takeover.peer);
 	if (given.sync < 0 && takeover.patroni.sync > 0)
 		given.sync = takeover.patroni.sync < HA_MEMBERS_MAX ? takeover.patroni.sync : HA_MEMBERS_MAX - 1;
-	given.start = true;
+	if (takeover.primary != NULL && takeover.primary->web_tags[0] != '\0' && given.settings.count < HA_OPTION_LIST_MAX)
+	{
+		tags = ha_path("pg_haops.web_tags=%s", takeover.primary->web_tags);
+		memmove(given.settings.item + 1, given.settings.item, given.settings.count++ * sizeof(given.settings.item[0]));
+		given.settings.item[0] = tags.text;
+	}
+	given.start = given.restart = true;
 	return (given.name != NULL && given.address != NULL && given.peer != NULL) ||
 		ha_fault(fault, "give --name, --address and --peer", "etcd no longer says which of Patroni's members leads");
+}
+
+static bool
+become_owner(Plan *plan, HaFault *fault)
+{
+	return ha_server_prepare(&given.places, given.service, fault) &&
+		ha_reach_become_with_key(&given.places, &plan->key, fault);
 }
 
 /* Patroni's keys are read as the server's user, who owns the files for etcd. */
@@ -157,9 +188,7 @@ read_etcd(Plan *plan, HaExit *code)
 	else if (given.initdb)
 		*code = ha_command_misuse(&command, "--from-patroni keeps the data: it goes without --initdb");
 	else if (ha_reach_locate(&given.places, &command, code))
-		*code = ha_reach_become_with_key(&given.places, &plan->key, &fault) && read_patroni(&fault) ?
-			HA_EXIT_OK :
-			ha_command_fail(&command, &fault);
+		*code = become_owner(plan, &fault) && read_patroni(&fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
 	return *code == HA_EXIT_OK;
 }
 
@@ -167,11 +196,13 @@ static bool
 check_names(HaExit *code)
 {
 	*code = HA_EXIT_USAGE;
-	if (given.name == NULL || given.cluster == NULL || given.address == NULL || given.peer == NULL)
-		ha_command_misuse(&command, "--name, --cluster, --address and --peer are needed");
+	given.name = given.name != NULL ? given.name : ha_defaults_name();
+	given.start = given.start || given.restart || given.service;
+	if (given.with_etcd && given.cluster == NULL)
+		ha_command_misuse(&command, "--cluster is needed with --etcd, where other clusters may be");
 	else if (given.dry_run && given.initdb)
 		ha_command_misuse(&command, "--dry-run looks at a server that is there: it goes without --initdb");
-	else if (!ha_name_valid(given.name) || !ha_name_valid(given.cluster))
+	else if (!ha_name_valid(given.name) || (given.cluster != NULL && !ha_name_valid(given.cluster)))
 		ha_command_misuse(&command,
 						  "\"%.40s\" is not a valid name: use 1 to 31 letters, digits, - or _, and do not begin with -",
 						  ha_name_valid(given.name) ? given.cluster : given.name);
@@ -193,10 +224,12 @@ read_given(Plan *plan, HaExit *code)
 	memset(plan, 0, sizeof(*plan));
 	if (!read_etcd(plan, code) || !check_names(code))
 		return false;
-	member->sql_port = 0;
-	if (!ha_reach_address(&command, "peer", given.peer, 0, member->peer_host, &member->peer_port) ||
-		!ha_reach_address(&command, "address", given.address, PORT_OF_THE_CONFIGURATION, member->sql_host,
-						  &member->sql_port))
+	member->sql_port = HA_DEFAULTS_NO_PORT;
+	if ((given.peer != NULL &&
+		 !ha_reach_address(&command, "peer", given.peer, HA_DEFAULTS_NO_PORT, member->peer_host, &member->peer_port)) ||
+		(given.address != NULL &&
+		 !ha_reach_address(&command, "address", given.address, HA_DEFAULTS_NO_PORT, member->sql_host,
+						   &member->sql_port)))
 		return false;
 	if (given.web != NULL && !ha_reach_address(&command, "web", given.web, 0, host, &port))
 		return false;
@@ -214,7 +247,7 @@ read_given(Plan *plan, HaExit *code)
 	member->flags = HA_MEMBER_DATA;
 	member->priority = PRIORITY;
 	snprintf(member->name, sizeof(member->name), "%s", given.name);
-	plan->wishes.cluster = given.cluster;
+	plan->running.log = given.log;
 	plan->wishes.network = given.network;
 	plan->wishes.no_tls = given.no_tls;
 	return true;
@@ -324,14 +357,55 @@ look_for_managers(const HaLocal *local)
 	globfree(&slots);
 }
 
-/* It must be stopped cleanly, be no member already, and be able to lead. */
 static bool
-check_data(Plan *plan, HaFault *fault)
+settle_host(Plan *plan, HaFault *fault)
 {
-	const HaLocal *local = &plan->local;
-	bool may_run = given.dry_run || takeover.scope != NULL;
-	pid_t pid;
+	HaMember *member = &plan->member;
 
+	if (member->sql_host[0] != '\0')
+		return true;
+	if (member->peer_host[0] != '\0')
+		return memcpy(member->sql_host, member->peer_host, sizeof(member->sql_host)) != NULL;
+	return plan->standbys.count > 0 ? ha_defaults_host_toward(plan->standbys.host[0], member->sql_host, fault) :
+									  ha_defaults_only_host(member->sql_host, fault);
+}
+
+/* Without a port in --address it is the running server's, or the configuration's. */
+static bool
+settle_defaults(Plan *plan, HaFault *fault)
+{
+	static char cluster_name[HA_PGDATA_VALUE_SIZE];
+	const HaLocal *local = &plan->local;
+	HaMember *member = &plan->member;
+	long port = plan->running.port;
+
+	if (!settle_host(plan, fault) ||
+		(port == 0 && !ha_pgdata_setting_number(local->programs, local->config, "port", &port, fault)) ||
+		(given.cluster == NULL &&
+		 !ha_pgdata_setting(local->programs, local->config, "cluster_name", cluster_name, fault)))
+		return false;
+	if (given.cluster == NULL)
+		given.cluster = ha_name_valid(cluster_name) ? cluster_name : USUAL_CLUSTER;
+	plan->wishes.cluster = given.cluster;
+	member->sql_port = member->sql_port == HA_DEFAULTS_NO_PORT ? (uint16_t) port : member->sql_port;
+	ha_defaults_complete_peer(member);
+	if (given.address == NULL || given.peer == NULL)
+		ha_command_say("%s of the cluster %s is at %s port %u, with the peer port %u", member->name, given.cluster,
+					   member->sql_host, member->sql_port, member->peer_port);
+	return ha_advertised_check(member, &plan->wishes, given.start, fault) &&
+		(!given.start || ha_advertised_check_port(&plan->wishes, plan->running.port, given.service, fault));
+}
+
+/* A dry run does not move the settings of the command line, as the real one will. */
+static bool
+uses_files_alone(const Plan *plan)
+{
+	return given.start && !ha_server_keeps_command_line() && !(given.dry_run && plan->running.port != 0);
+}
+
+static bool
+check_no_member(const HaLocal *local, HaFault *fault)
+{
 	if (ha_local_is_member(local) && !ha_files_exists(local->state) &&
 		ha_files_exists(ha_path("%s/backup_label", local->data).text))
 		return ha_fault(fault, "start it as a standalone server, then stop it with pg_ctl stop -m fast",
@@ -340,12 +414,22 @@ check_data(Plan *plan, HaFault *fault)
 		return ha_fault(fault,
 						"after the member has left its cluster, or if the cluster is gone, run pg_haops uninstall",
 						"\"%s\" is already a member of a cluster", local->data);
+	return true;
+}
+
+/* It must be stopped cleanly or be about to be, and be able to lead. */
+static bool
+check_data(Plan *plan, HaFault *fault)
+{
+	const HaLocal *local = &plan->local;
+	bool may_run = given.dry_run || (given.restart && plan->running.port != 0);
+	pid_t pid;
+
 	if (!given.initdb && takeover.scope == NULL)
 		look_for_managers(local);
 	if (!may_run && ha_pgdata_in_use(local->data, &pid))
-		return ha_fault(fault,
-						ha_machine_log() != NULL ? "stop it with pg_ctlcluster" : "stop it with pg_ctl stop -m fast",
-						"a server (process %d) runs in \"%s\"", (int) pid, local->data);
+		return ha_fault(fault, "add --restart, or stop it first", "a server (process %d) runs in \"%s\"", (int) pid,
+						local->data);
 	if (!ha_pgdata_control(local->programs, local->data, &plan->control, fault))
 		return false;
 	if (plan->control.state == HA_CONTROL_SHUT_DOWN_STANDBY || plan->control.state == HA_CONTROL_FOLLOWING)
@@ -355,28 +439,14 @@ check_data(Plan *plan, HaFault *fault)
 	if (plan->control.state != HA_CONTROL_SHUT_DOWN && !may_run)
 		return ha_fault(fault, "start it, and stop it with pg_ctl stop -m fast",
 						"\"%s\" was not shut down cleanly: it is \"%s\"", local->data, plan->control.state_text);
-	return (strcmp(local->config, local->data) == 0 ||
-			ha_bring_check(&(HaLocalPlaces){.data = local->data, .config = local->config, .programs = local->programs},
-						   fault)) &&
-		ha_settings_check_last_start(local, &plan->wishes, given.start, fault) &&
+	return settle_defaults(plan, fault) &&
+		(strcmp(local->config, local->data) == 0 ||
+		 ha_bring_check(&(HaLocalPlaces){.data = local->data, .config = local->config, .programs = local->programs},
+						fault)) &&
+		ha_settings_check_last_start(local, &plan->wishes, uses_files_alone(plan), fault) &&
 		ha_settings_check(local, true, fault) && (given.no_tls || ha_settings_check_tls(local, fault)) &&
 		check_losses(plan, fault) && ha_settings_check_hooks(local, &plan->wishes, fault) &&
 		(given.initdb || ha_settings_check_address(local, &plan->wishes, ha_command_teller(), fault));
-}
-
-/* Without a port in --address it is the configuration's. */
-static bool
-settle_port(Plan *plan, HaFault *fault)
-{
-	long port;
-
-	if (plan->member.sql_port == PORT_OF_THE_CONFIGURATION)
-	{
-		if (!ha_pgdata_setting_number(plan->local.programs, plan->local.config, "port", &port, fault))
-			return false;
-		plan->member.sql_port = (uint16_t) port;
-	}
-	return ha_advertised_check(&plan->member, &plan->wishes, given.start, fault);
 }
 
 /* ---- Writing ---- */
@@ -490,25 +560,45 @@ write_all(Plan *plan, HaFault *fault)
 }
 
 static bool
-take_over(Plan *plan, HaFault *fault)
+stop_server(Plan *plan, HaFault *fault)
 {
 	const HaLocal *local = &plan->local;
 
-	if (!ha_takeover_check(&takeover, &plan->control, fault))
+	return plan->running.port == 0 ||
+		(ha_running_stop(&plan->running, fault) &&
+		 ha_pgdata_control(local->programs, local->data, &plan->control, fault) &&
+		 (plan->control.state == HA_CONTROL_SHUT_DOWN ||
+		  ha_fault(fault, "try again when it has recovered", "the server was not shut down cleanly")));
+}
+
+/* The settings are gathered first, so that the checks see what the member will have. */
+static bool
+convert(Plan *plan, HaFault *fault)
+{
+	const HaLocal *local = &plan->local;
+	bool by_patroni = takeover.scope != NULL; /* It writes the settings of its command line into the file, too. */
+	HaSetup before;
+	bool ok;
+
+	ha_running_look(&plan->running, local, given.log);
+	if (!check_no_member(local, fault) || !ha_setup_begin(&before, local, fault))
 		return false;
-	if (given.dry_run)
-		return true;
-	if (!ha_takeover_stop(&takeover, local, fault))
-		return false;
-	if (ha_pgdata_control(local->programs, local->data, &plan->control, fault) &&
-		(plan->control.state == HA_CONTROL_SHUT_DOWN ||
-		 ha_fault(fault, "try again when it has recovered", "the server was not shut down cleanly")) &&
-		write_all(plan, fault))
-		return true;
-	ha_process_clear_interrupt();
-	ha_command_say(ha_launch_server(local, given.log, &(HaFault){0}) ? "the server starts again without pg_haops" :
-																	   "the server is stopped");
-	return false;
+	if (plan->running.port != 0 && !by_patroni && (given.restart || given.dry_run))
+		ha_standbys_find(&plan->standbys, local);
+	ok = ha_settings_gather(local, given.restart && plan->running.port != 0 && !by_patroni && !ha_server_is_managed(),
+							given.dry_run, ha_command_teller(), fault) &&
+		check_data(plan, fault) &&
+		(!by_patroni || ha_takeover_check(&takeover, local, &plan->control, plan->etcd_settings, fault)) &&
+		(given.dry_run ||
+		 ((!by_patroni || ha_takeover_await_expiry(&takeover, fault)) && stop_server(plan, fault) &&
+		  write_all(plan, fault)));
+	if (ok)
+		ha_setup_keep(&before);
+	else
+		ha_setup_undo(&before);
+	if (!ok)
+		ha_running_restore(&plan->running);
+	return ok;
 }
 
 /* Takes back an initdb that was for nothing. */
@@ -540,13 +630,10 @@ make_member(Plan *plan, HaFault *fault)
 		return false;
 	places.key = NULL; /* where the server will look for it, not where it comes from */
 	if (!given.initdb)
-		return ha_local_open_plain(&plan->local, &places, fault) && settle_port(plan, fault) &&
-			check_data(plan, fault) &&
-			(takeover.scope != NULL ? take_over(plan, fault) : given.dry_run || write_all(plan, fault));
+		return ha_local_open_plain(&plan->local, &places, fault) && convert(plan, fault);
 	if (!ha_local_open_new(&plan->local, &places, fault) || !ha_private_claim(plan->local.data, fault))
 		return false;
-	ok = run_initdb(&plan->local, fault) && ha_local_settle(&plan->local, &places, fault) && settle_port(plan, fault) &&
-		check_data(plan, fault);
+	ok = run_initdb(&plan->local, fault) && ha_local_settle(&plan->local, &places, fault) && check_data(plan, fault);
 	plan->wishes.statements = ok && ha_settings_can_preload(&plan->local, "pg_stat_statements");
 	ok = ok && write_all(plan, fault);
 	if (!ok)
@@ -607,10 +694,41 @@ start_it(Plan *plan)
 	bool ok;
 
 	ha_contact_add(&contact, plan->member.peer_host, plan->member.peer_port);
-	ok = ha_launch_server(&plan->local, given.log, &fault) &&
+	ok = ha_launch_member(&plan->local, plan->running.log, given.service, &fault) &&
 		ha_launch_await(&plan->local, &contact, plan->member.id, true, START_US, &fault);
 	ha_contact_end(&contact);
 	return ok ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+}
+
+static void
+tell_commands(const Plan *plan)
+{
+	if (takeover.scope != NULL)
+		ha_takeover_tell_standbys(&takeover, &plan->local, given.peer, given.service);
+	else
+		ha_standbys_tell_commands(&plan->standbys, &plan->local, &plan->member, !given.with_etcd,
+								  given.service || (given.dry_run && ha_files_is_directory("/run/systemd/system")));
+}
+
+static HaExit
+tell_plan(const Plan *plan)
+{
+	ha_settings_foretell(&plan->local, &plan->control, &plan->wishes, ha_command_teller());
+	if (takeover.scope != NULL)
+		ha_takeover_tell_first_steps(&takeover, given.name, given.address, given.peer);
+	else
+	{
+		if (!given.restart || ha_server_is_managed())
+			ha_settings_tell_last_start(&plan->local, ha_command_teller());
+		tell_unchecked_archive(plan);
+		for (int i = 0; i < plan->standbys.count; i++)
+			printf("the standby at %s keeps replaying, and can join without a copy\n", plan->standbys.host[i]);
+		printf("nothing was found in the way; run this %swithout --dry-run\n",
+			   plan->running.port != 0 ? "with --restart, and " : "");
+	}
+	if (takeover.scope != NULL || plan->standbys.count > 0)
+		tell_commands(plan);
+	return HA_EXIT_OK;
 }
 
 int
@@ -624,25 +742,13 @@ ha_cmd_create(int argc, char **argv)
 	if (!ha_command_read(&command, argc, argv, &operand, &code) || !read_given(&plan, &code))
 		return code;
 	ha_process_catch_signals();
-	if ((takeover.scope == NULL && !ha_reach_become_with_key(&given.places, &plan.key, &fault)) ||
-		!make_member(&plan, &fault))
+	if ((takeover.scope == NULL && !become_owner(&plan, &fault)) || !make_member(&plan, &fault))
 	{
 		ha_key_wipe(&plan.key);
 		return ha_command_fail(&command, &fault);
 	}
 	if (given.dry_run)
-	{
-		ha_settings_foretell(&plan.local, &plan.control, &plan.wishes, ha_command_teller());
-		if (takeover.scope != NULL)
-		{
-			ha_takeover_tell_first_steps(&takeover, given.name, given.address, given.peer);
-			ha_takeover_tell_standbys(&takeover, &plan.local, given.peer);
-			return HA_EXIT_OK;
-		}
-		ha_settings_tell_last_start(&plan.local, ha_command_teller());
-		tell_unchecked_archive(&plan);
-		return puts("nothing was found in the way; stop the server, and run this without --dry-run") < 0;
-	}
+		return tell_plan(&plan);
 	ha_command_say("\"%s\" is the first member of the cluster %s; its key is in \"%s\"", plan.member.name,
 				   given.cluster, plan.local.key_file);
 	tell_settings(&plan);
@@ -654,10 +760,10 @@ ha_cmd_create(int argc, char **argv)
 		ha_command_say("it leads and takes writes");
 	else
 		ha_command_say("start the server as usual; it takes writes as soon as it leads");
-	ha_command_say("next: add members with pg_haops join%s; CREATE EXTENSION pg_haops adds views and alerts",
-				   given.with_etcd ? "" : " and pg_haops witness");
-	if (takeover.scope != NULL)
-		ha_takeover_tell_standbys(&takeover, &plan.local, given.peer);
+	if (given.start && !given.service)
+		ha_server_tell_unmanaged(&plan.local);
+	ha_command_say("CREATE EXTENSION pg_haops adds views and alerts");
+	tell_commands(&plan);
 	return HA_EXIT_OK;
 }
 

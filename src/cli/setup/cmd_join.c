@@ -7,6 +7,8 @@
 #include "cli/commands.h"
 #include "cli/setup/join.h"
 #include "cli/launch.h"
+#include "cli/service/server.h"
+#include "cli/setup/defaults.h"
 #include "cli/setup/leave.h"
 #include "common/process.h"
 #include "cli/setup/advertised.h"
@@ -17,16 +19,20 @@ static HaJoinGiven given = {.priority = -1};
 
 static const HaOption options[] = {
 	{"data", HA_OPTION_TEXT, &given.places.data, "DIR",
-	 "data directory: missing or empty, or with --adopt a\nstandby's; default: this machine's server", 0, 0},
-	{"name", HA_OPTION_TEXT, &given.name, "NAME", "the member's name: up to 31 letters, digits, - or _", 0, 0},
+	 "data directory: missing, empty, or a standby's;\ndefault: this machine's server", 0, 0},
+	{"name", HA_OPTION_TEXT, &given.name, "NAME",
+	 "the member's name: up to 31 letters, digits, - or _;\ndefault: the host name", 0, 0},
 	{"key", HA_OPTION_TEXT, &given.places.key, "FILE", "the cluster's key file; copied into the state directory", 0, 0},
-	{"through", HA_OPTION_TEXT, &given.through, "HOST:PORT", "peer address of any member", 0, 0},
+	{"through", HA_OPTION_TEXT, &given.through, "HOST[:PORT]", "peer address of any member; default port: 7432", 0, 0},
 	{"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
-	 "address of PostgreSQL for clients and members;\ndefault port: the old server's, else the leader's", 0, 0},
-	{"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "address for messages between members", 0, 0},
+	 "address of PostgreSQL for clients and members; default:\n"
+	 "the one that leads to that member, with the port of the\nold server, or else of the leader",
+	 0, 0},
+	{"peer", HA_OPTION_TEXT, &given.peer, "HOST[:PORT]",
+	 "address for messages between members;\ndefault: that address, with its port plus 2000", 0, 0},
 	{"web", HA_OPTION_TEXT, &given.web, "HOST:PORT",
 	 "address for health checks and metrics;\ndefault: as on the leader, at this member's address", 0, 0},
-	{"adopt", HA_OPTION_FLAG, &given.adopt, NULL, "use a stopped standby of this cluster instead of copying", 0, 0},
+	{"adopt", HA_OPTION_FLAG, &given.adopt, NULL, "never copy; this is the default for a standby", 0, 0},
 	{"replace", HA_OPTION_FLAG, &given.replace, NULL,
 	 "move an existing data directory to DIR.before-join;\nstops its server if pg_lsclusters lists it", 0, 0},
 	{"priority", HA_OPTION_NUMBER, &given.priority, "N", "preference as a leader, higher first; 0 = never (100)", 0,
@@ -39,21 +45,23 @@ static const HaOption options[] = {
 	{"network", HA_OPTION_TEXT, &given.network, "CIDR",
 	 "network of the members, as in pg_hba.conf;\ndefault: the leader's", 0, 0},
 	{"start", HA_OPTION_FLAG, &given.start, NULL, "start the server, and wait until it follows and votes", 0, 0},
+	{"restart", HA_OPTION_FLAG, &given.restart, NULL, "stop the standby if it runs, and start it as a member", 0, 0},
+	{"service", HA_OPTION_FLAG, &given.service, NULL, "as root: let systemd start it now, at boot, and after\na crash",
+	 0, 0},
 	{"log", HA_OPTION_TEXT, &given.log, "FILE", "with --start: log file of the server", 0, 0},
 	{"config", HA_OPTION_TEXT, &given.places.config, "DIR", "directory of postgresql.conf, if not the data directory",
 	 0, 0},
 	{"programs", HA_OPTION_TEXT, &given.places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	{NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
-static HaCommand command =
-	{"join", "--name NAME --key FILE --through HOST:PORT --address HOST[:PORT] --peer HOST:PORT [OPTION]...",
-	 "Adds a data node to a cluster: copies the leader with pg_basebackup, or adopts a stopped standby.\n"
-	 "If this fails, the member is removed from the cluster and the copy is deleted.",
-	 options, false};
+static HaCommand command = {"join", "--through HOST[:PORT] --key FILE [OPTION]...",
+							"Adds a data node to a cluster: adopts a standby of the cluster as it is, or else copies\n"
+							"the leader with pg_basebackup. If this fails, everything is put back.",
+							options, false};
 
 static const HaCommand replace_command =
 	{"replace",
-	 "MEMBER --key FILE --through HOST:PORT --address HOST[:PORT] --peer HOST:PORT [OPTION]...",
+	 "MEMBER --through HOST[:PORT] --key FILE [OPTION]...",
 	 "Replaces a permanently lost member. Run this on the new machine: it joins and\n"
 	 "starts a node, removes the lost member, and rotates the cluster's key. Name and\n"
 	 "priority default to those of the lost member.",
@@ -66,16 +74,16 @@ static const HaCommand replace_command =
 static const char *
 misuse(void)
 {
-	if (given.name == NULL || given.places.key == NULL || given.through == NULL || given.address == NULL ||
-		given.peer == NULL)
-		return given.dead != NULL ? "--key, --through, --address and --peer are needed" :
-									"--name, --key, --through, --address and --peer are needed";
+	if (given.places.key == NULL || given.through == NULL)
+		return "--through and --key are needed";
 	if (given.adopt && (given.replace || given.wal != NULL))
 		return "--adopt keeps the data as it lies: it goes without --replace and --wal-directory";
 	for (int i = 0; i < given.mappings.count; i++)
 	{
 		if (given.mappings.item[i][0] != '/' || strstr(given.mappings.item[i], "=/") == NULL)
 			return "--tablespace-mapping takes two absolute paths, OLD=NEW";
+		if (strstr(strstr(given.mappings.item[i], "=/"), "\\=") != NULL)
+			return "the new location of a tablespace cannot contain an equals sign";
 	}
 	return given.wal != NULL && given.wal[0] != '/' ? "--wal-directory takes an absolute path" : NULL;
 }
@@ -94,6 +102,8 @@ read_given(HaJoin *join, HaExit *code)
 		ha_command_misuse(&command, "%s", misuse());
 		return false;
 	}
+	given.name = given.name != NULL ? given.name : ha_defaults_name();
+	given.start = given.start || given.restart || given.service;
 	if (!ha_name_valid(given.name))
 	{
 		ha_command_misuse(&command,
@@ -101,9 +111,13 @@ read_given(HaJoin *join, HaExit *code)
 						  given.name);
 		return false;
 	}
-	if (!ha_reach_address(&command, "through", given.through, 0, host, &port) ||
-		!ha_reach_address(&command, "peer", given.peer, 0, member->peer_host, &member->peer_port) ||
-		!ha_reach_address(&command, "address", given.address, HA_JOIN_NO_PORT, member->sql_host, &member->sql_port))
+	member->sql_port = HA_DEFAULTS_NO_PORT;
+	if (!ha_reach_address(&command, "through", given.through, HA_DEFAULTS_PEER_PORT, host, &port) ||
+		(given.peer != NULL &&
+		 !ha_reach_address(&command, "peer", given.peer, HA_DEFAULTS_NO_PORT, member->peer_host, &member->peer_port)) ||
+		(given.address != NULL &&
+		 !ha_reach_address(&command, "address", given.address, HA_DEFAULTS_NO_PORT, member->sql_host,
+						   &member->sql_port)))
 		return false;
 	ha_contact_add(&join->contact, host, port);
 	if (given.web != NULL && !ha_reach_address(&command, "web", given.web, 0, host, &port))
@@ -148,13 +162,16 @@ run(void)
 					   votes ? "and votes once it has caught up" : "without a vote");
 		code = HA_EXIT_OK;
 	}
-	else if (!ha_launch_server(&join.local, given.log, &fault) ||
+	else if (!ha_launch_member(&join.local, join.running.log, given.service, &fault) ||
 			 !ha_launch_await(&join.local, &join.contact, join.member.id, false, START_US, &fault))
 		code = ha_command_fail(&command, &fault);
 	else
 	{
 		ha_command_say("\"%s\" follows the leader%s", join.member.name, votes ? " and votes" : ", without a vote");
 		ha_advertised_confirm(&join.contact, &join.member);
+		ha_join_drop_old_slot(&join);
+		if (!given.service)
+			ha_server_tell_unmanaged(&join.local);
 		code = HA_EXIT_OK;
 	}
 	if (made && ha_config_manual(&join.leader.config))

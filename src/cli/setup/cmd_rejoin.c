@@ -206,7 +206,7 @@ ha_cmd_rejoin(int argc, char **argv)
 	order.auto_clone = given.auto_clone;
 	order.commanded = !given.in_place || given.asked;
 	order.stays = given.in_place;
-	if (!ha_machine_become_owner(&given.places, false, &fault) || !ha_local_open(&local, &given.places, &fault))
+	if (!ha_machine_become_owner(&given.places, &fault) || !ha_local_open(&local, &given.places, &fault))
 	{
 		if (fault.hint[0] == '\0' && !ha_files_exists(ha_path("%s/PG_VERSION", given.places.data).text))
 			snprintf(fault.hint, sizeof(fault.hint), "mount its volume; if that is lost, use pg_haops replace");

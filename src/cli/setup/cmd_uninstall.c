@@ -15,6 +15,7 @@
 #include "cli/commands.h"
 #include "cli/machine.h"
 #include "cli/reach.h"
+#include "cli/service/server.h"
 #include "common/path.h"
 #include "member/archived.h"
 #include "rejoin/marker.h"
@@ -37,7 +38,7 @@ static const HaOption options[] =
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"uninstall", "[OPTION]...",
-								  "Makes a stopped server plain PostgreSQL again: no library, no slots, no key.\n"
+								  "Makes a stopped server plain PostgreSQL again: no library, slots, key or unit.\n"
 								  "It must have left its cluster, be its last member, or be a copy of a member.",
 								  options, false};
 
@@ -248,7 +249,8 @@ uninstall(HaFault *fault)
 	char library[HA_PGDATA_VALUE_SIZE];
 	bool last;
 
-	if (!ha_machine_become_owner(&places, false, fault) || !ha_local_open(&local, &places, fault))
+	if (!ha_server_prepare(&places, false, fault) || !ha_machine_become_owner(&places, fault) ||
+		!ha_local_open(&local, &places, fault))
 		return false;
 	if (!ha_local_is_member(&local))
 		return uninstall_copy(&local, fault);
@@ -298,5 +300,5 @@ ha_cmd_uninstall(int argc, char **argv)
 	if (!ha_command_read(&command, argc, argv, &operand, &code) || !ha_reach_locate(&places, &command, &code))
 		return code;
 	ha_process_hold_signals();
-	return uninstall(&fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+	return uninstall(&fault) && ha_server_remove(&fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
 }

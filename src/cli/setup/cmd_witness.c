@@ -7,12 +7,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "cli/command.h"
 #include "cli/reach.h"
+#include "cli/service/program.h"
+#include "cli/setup/defaults.h"
 #include "member/witness.h"
 #include "peer/address.h"
 #include "common/clock.h"
@@ -37,25 +38,30 @@ typedef struct Options
 } Options;
 
 static Options given;
+static char own_host[HA_HOST_SIZE]; /* These two are of --peer. */
+static uint16_t own_port = HA_DEFAULTS_PEER_PORT;
 
 static const HaOption known[] =
-	{{"state", HA_OPTION_TEXT, &given.state, "DIR", "state directory, created if missing; default:\n" HA_WITNESS_STATE,
+	{{"data", HA_OPTION_TEXT, &given.state, "DIR", "state directory, created if missing; default:\n" HA_WITNESS_STATE,
 	  0, 0},
-	 {"service", HA_OPTION_FLAG, &given.service, NULL, "as root: join, then let systemd run pg_haops-witness", 0, 0},
-	 {"name", HA_OPTION_TEXT, &given.name, "NAME", "the witness's member name", 0, 0},
+	 {"service", HA_OPTION_FLAG, &given.service, NULL,
+	  "as root: join, then let systemd run it now, at boot,\nand after a crash", 0, 0},
+	 {"name", HA_OPTION_TEXT, &given.name, "NAME", "the witness's member name; default: the host name", 0, 0},
 	 {"key", HA_OPTION_TEXT, &given.key, "FILE",
 	  "the cluster's key file; the witness gets a key of its own\nand does not keep this one", 0, 0},
-	 {"listen", HA_OPTION_TEXT, &given.listen, "HOST:PORT", "address to listen on", 0, 0},
-	 {"address", HA_OPTION_TEXT, &given.address, "HOST:PORT",
-	  "address that other members connect to; default: --listen", 0, 0},
-	 {"join", HA_OPTION_TEXT, &given.join, "HOST:PORT", "peer address of any member with data", 0, 0},
+	 {"through", HA_OPTION_TEXT, &given.join, "HOST[:PORT]", "peer address of any member with data; default port: 7432",
+	  0, 0},
+	 {"peer", HA_OPTION_TEXT, &given.listen, "HOST[:PORT]",
+	  "address to listen on; default: the one that leads to\nthat member, with port 7432", 0, 0},
+	 {"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
+	  "address that other members connect to; default: --peer", 0, 0},
 	 {0}};
 
 static const HaCommand command =
 	{.name = "witness",
-	 .synopsis = "[--name NAME --key FILE --listen HOST:PORT --join HOST:PORT]",
+	 .synopsis = "[--through HOST[:PORT] --key FILE] [OPTION]...",
 	 .help = "Runs a member that votes and keeps the configuration, and has no data.\n"
-			 "The first start joins the cluster and needs those four options; later starts need none.\n"
+			 "The first start joins the cluster and needs those two options; later starts need none.\n"
 			 "It runs until SIGTERM or SIGINT and logs to standard error.",
 	 .options = known,
 	 .last_wins = true};
@@ -80,13 +86,27 @@ log_line(HaSeverity severity, const char *text)
 static bool
 read_address(const char *text, const char *what, char host[HA_HOST_SIZE], uint16_t *port, HaFault *fault)
 {
-	*port = 0;
+	*port = HA_DEFAULTS_PEER_PORT;
 	if (ha_address_split(text, host, port))
 		return true;
 	return ha_fault(fault, NULL, "%s: \"%.80s\" %s", what, text, ha_address_error(text));
 }
 
-/* The first start: everything must be said. A later one may say it again, as a container's command does. */
+/* A witness that joins with an address that it cannot listen on would have to be removed again. */
+static bool
+check_port(const char *host, uint16_t port, HaFault *fault)
+{
+	HaSocketAddress address;
+	int listener = ha_address_listener(host, port, &address) ? ha_socket_listen(&address) : -1;
+
+	if (listener < 0)
+		return ha_fault(fault, "give a free port at an address of this machine with --peer",
+						"could not listen on %s port %u: %s", host, port, strerror(errno));
+	ha_socket_close(listener);
+	return true;
+}
+
+/* Only the first start joins. A later one may repeat its options, as a container's command does. */
 static bool
 join(const Options *options, const char *listen_host, uint16_t listen_port, HaFault *fault)
 {
@@ -97,24 +117,28 @@ join(const Options *options, const char *listen_host, uint16_t listen_port, HaFa
 
 	if (ha_witness_has_joined(options->state))
 		return options->key == NULL || options->join == NULL ||
-			(read_address(options->join, "--join", plan.through.host, &plan.through.port, fault) &&
+			(read_address(options->join, "--through", plan.through.host, &plan.through.port, fault) &&
 			 ha_witness_is_known(&plan, fault));
-	if (options->name == NULL || options->key == NULL || options->listen == NULL || options->join == NULL)
-		return ha_fault(fault, "the first start needs --name, --key, --listen and --join",
-						"\"%s\" holds no state of a witness", options->state);
-	if (strlen(options->name) >= sizeof(plan.name))
+	if (options->key == NULL || options->join == NULL)
+		return ha_fault(fault, "the first start needs --through and --key", "\"%s\" holds no state of a witness",
+						options->state);
+	if (options->name != NULL && strlen(options->name) >= sizeof(plan.name))
 		return ha_fault(fault, "1 to 31 letters, digits, - or _", "the name is too long");
-	snprintf(plan.name, sizeof(plan.name), "%s", options->name);
+	snprintf(plan.name, sizeof(plan.name), "%s", options->name != NULL ? options->name : ha_defaults_name());
 	snprintf(plan.peer_host, sizeof(plan.peer_host), "%s", listen_host);
+	if (!read_address(options->join, "--through", plan.through.host, &plan.through.port, fault) ||
+		(options->listen == NULL && !ha_defaults_host_toward(plan.through.host, plan.peer_host, fault)))
+		return false;
 	if (options->address != NULL &&
 		!read_address(options->address, "--address", plan.peer_host, &plan.peer_port, fault))
 		return false;
 	if (ha_address_is_any(plan.peer_host))
 		return ha_fault(fault, "specify --address HOST:PORT", "the others can not reach a witness at \"%s\"",
 						plan.peer_host);
-	if (!read_address(options->join, "--join", plan.through.host, &plan.through.port, fault))
-		return false;
-	if (!ha_resolver_lookup(plan.peer_host, &(HaHost){""}, fault) || !ha_witness_join(&plan, JOIN_US, fault))
+	if (!ha_resolver_lookup(plan.peer_host, &(HaHost){""}, fault) ||
+		!(options->listen != NULL ? check_port(listen_host, listen_port, fault) :
+									check_port(plan.peer_host, plan.peer_port, fault)) ||
+		!ha_witness_join(&plan, JOIN_US, fault))
 		return false;
 	log_line(HA_SEVERITY_INFO, "the witness was added to the cluster");
 	return true;
@@ -134,53 +158,72 @@ become_owner(Options *options, HaFault *fault)
 	return ha_reach_become_with_key(&places, &key, fault);
 }
 
-/* Returns in a child, which is to join. The parent stays root, and hands over to systemd when that is done. */
-static void
-become_service(void)
+static bool
+join_as_given(HaFault *fault)
 {
-	HaFault fault = {.text = ""};
-	pid_t child = fork();
-	int status = 0;
+	bool ok = join(&given, own_host, own_port, fault);
 
-	if (child == 0)
-		return;
-	if (child < 0 || waitpid(child, &status, 0) != child || status != 0)
-		exit(HA_EXIT_FAILED);
-	execlp("systemctl", "systemctl", "enable", "--now", "pg_haops-witness", (char *) NULL);
-	ha_fault(&fault, "the witness has joined; pg_haops witness runs it", "systemctl can't be started: %s",
-			 strerror(errno));
-	exit(ha_command_fail(&command, &fault));
+	if (given.read != NULL)
+		ha_key_wipe(given.read);
+	return ok;
+}
+
+/* Root reads the key, which the service's account may not be able to. */
+static HaExit
+install_service(const HaCommand *asked_by)
+{
+	static HaUnit unit;
+	static HaKey key;
+	const char *arguments[] = {"witness", "--data", unit.directory.text, NULL, NULL, NULL};
+	bool is_new = !ha_witness_has_joined(given.state);
+	bool is_usual = strcmp(given.state, HA_WITNESS_STATE) == 0;
+	HaFault fault = {.text = ""};
+
+	ha_program_choose_user(&unit, given.state, "postgres");
+	given.state = unit.directory.text;
+	if (given.listen != NULL && given.address != NULL)
+	{
+		arguments[3] = "--peer";
+		arguments[4] = given.listen;
+	}
+	if (is_new && (given.key == NULL || given.join == NULL))
+		return ha_command_misuse(asked_by, "--through and --key are needed");
+	given.key = is_new ? given.key : NULL;
+	given.read = is_new ? &key : NULL;
+	if (!ha_unit_check_manager(&fault) || !ha_unit_describe_witness(&unit, arguments, &fault) ||
+		(is_new && !ha_local_read_key(given.key, &key, &fault)) ||
+		!ha_program_make_directory(&unit, is_usual ? HA_WITNESS_HOME : given.state, &fault))
+		return ha_command_fail(asked_by, &fault);
+	return ha_program_install(asked_by, &unit, join_as_given);
+}
+
+int
+ha_cmd_witness_service(const HaCommand *asked_by, const char *state)
+{
+	given.state = state;
+	return install_service(asked_by);
 }
 
 int
 ha_cmd_witness(int argc, char **argv)
 {
 	HaFault fault = {0};
-	char listen_host[HA_HOST_SIZE] = "";
-	uint16_t listen_port = 0;
 	HaExit code;
 	int operand;
 
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
-	if (given.service && (given.state != NULL || given.address != NULL || geteuid() != 0))
-		return ha_command_misuse(&command, "--service is for root, and takes neither --state nor --address");
-	if (given.state == NULL && !ha_files_is_directory(HA_WITNESS_HOME))
-		return ha_command_misuse(&command, "--state is missing");
+	if (given.state == NULL && !given.service && !ha_files_is_directory(HA_WITNESS_HOME))
+		return ha_command_misuse(&command, "give a state directory with --data, or use --service");
 	given.state = given.state != NULL ? given.state : HA_WITNESS_STATE;
-	if (given.listen != NULL && !read_address(given.listen, "--listen", listen_host, &listen_port, &fault))
+	if (given.listen != NULL && !read_address(given.listen, "--peer", own_host, &own_port, &fault))
 		return ha_command_fail(&command, &fault);
 	if (ha_witness_has_joined(given.state) && ha_private_revoke_group(given.state))
 		log_line(HA_SEVERITY_INFO, HA_PRIVATE_REVOKED);
 	if (given.service)
-		become_service();
-	if (!become_owner(&given, &fault) || !join(&given, listen_host, listen_port, &fault))
-		return ha_command_fail(&command, &fault);
-	if (given.read != NULL)
-		ha_key_wipe(given.read);
-	if (given.service)
-		return HA_EXIT_OK;
-	if (!ha_witness_run(given.state, listen_host, listen_port, log_line, &fault))
+		return install_service(&command);
+	if (!become_owner(&given, &fault) || !join_as_given(&fault) ||
+		!ha_witness_run(given.state, own_host, own_port, log_line, &fault))
 		return ha_command_fail(&command, &fault);
 	return HA_EXIT_OK;
 }

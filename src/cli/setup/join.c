@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "cli/reach.h"
+#include "cli/service/server.h"
+#include "cli/setup/defaults.h"
 #include "cli/setup/join.h"
 #include "cli/setup/leave.h"
 #include "common/path.h"
@@ -105,22 +107,19 @@ is_before_creation(const HaControl *control, const HaHistory *history)
 		ha_pgdata_control_tli(control) == history->entry[0].tli && control->min_recovery <= history->entry[1].start;
 }
 
-/* Is it a stopped standby on the leader's timeline, with the settings of a member? Reads its control file. */
+/* Is it a stopped standby on the leader's timeline? Reads its control file. */
 static bool
-ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const HaKey *key, bool may_lead,
-						   HaControl *control, HaFault *fault)
+ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const HaKey *key, HaControl *control,
+						   HaFault *fault)
 {
 	HaTli tli = ha_history_last(&leader->config.history)->tli;
 	pid_t pid;
 
 	if (ha_pgdata_in_use(local->data, &pid))
-		return ha_fault(fault, "stop it with pg_ctl stop -m fast", "a server (process %d) runs in \"%s\"", (int) pid,
+		return ha_fault(fault, "add --restart, or stop it first", "a server (process %d) runs in \"%s\"", (int) pid,
 						local->data);
 	if (!ha_pgdata_control(local->programs, local->data, control, fault))
 		return false;
-	if (control->system_id != leader->system_id)
-		return ha_fault(fault, "join with an empty directory to copy the leader",
-						"\"%s\" is of another PostgreSQL system", local->data);
 	if (control->state != HA_CONTROL_SHUT_DOWN_STANDBY)
 		return ha_fault(fault,
 						"only a standby that was stopped with pg_ctl stop -m fast can be adopted; else use --replace",
@@ -132,8 +131,7 @@ ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const H
 		return ha_fault(fault, "join with an empty directory to copy the leader",
 						"\"%s\" has run as a server of its own: its timeline %u began before the leader's", local->data,
 						tli);
-	return ha_gap_check_foreign(local, control, leader, key, fault) && ha_settings_check(local, may_lead, fault) &&
-		(!ha_login_uses_tls(key) || ha_settings_check_tls(local, fault));
+	return ha_gap_check_foreign(local, control, leader, key, fault);
 }
 
 /*
@@ -165,16 +163,16 @@ keep_adopted_slots(const HaLocal *local)
 
 /* Its clients, and the other servers of the machine, know that of the server that is there. */
 static uint16_t
-usual_port(const HaLocalPlaces *places, const HaMember *leader)
+usual_port(const HaLocalPlaces *places, long port, const HaMember *leader)
 {
 	const char *config = places->config != NULL ? places->config : places->data;
 	char programs[PATH_MAX];
 	HaFault ignored;
-	long port;
 
-	if (!ha_files_exists(ha_path("%s/postgresql.conf", config).text) ||
-		!ha_pgdata_find_programs(places->programs, programs, &ignored) ||
-		!ha_pgdata_setting_number(programs, config, "port", &port, &ignored) || port == leader->sql_port)
+	if (port == 0 && ha_files_exists(ha_path("%s/postgresql.conf", config).text) &&
+		ha_pgdata_find_programs(places->programs, programs, &ignored))
+		(void) ha_pgdata_setting_number(programs, config, "port", &port, &ignored);
+	if (port == 0 || port == leader->sql_port)
 		return leader->sql_port;
 	ha_command_say("its port stays %ld, and %s has %u: clients must name both", port, leader->name, leader->sql_port);
 	return (uint16_t) port;
@@ -188,8 +186,16 @@ check_config(HaJoin *join, HaFault *fault)
 
 	if (leader == NULL)
 		return ha_fault(fault, NULL, "the leader is not in its own configuration");
-	if (member->sql_port == HA_JOIN_NO_PORT)
-		member->sql_port = usual_port(&join->places, leader);
+	if (member->sql_port == HA_DEFAULTS_NO_PORT)
+		member->sql_port = usual_port(&join->places, join->running.port, leader);
+	if (member->sql_host[0] == '\0')
+		memcpy(member->sql_host, member->peer_host, sizeof(member->sql_host));
+	if (member->sql_host[0] == '\0' && !ha_defaults_host_toward(leader->peer_host, member->sql_host, fault))
+		return false;
+	ha_defaults_complete_peer(member);
+	if (join->given->address == NULL || join->given->peer == NULL)
+		ha_command_say("%s is at %s port %u, with the peer port %u", member->name, member->sql_host, member->sql_port,
+					   member->peer_port);
 	if (join->given->dead != NULL &&
 		!ha_newcomer_replaces(&join->contact, &join->leader, join->given->dead, &join->dead, fault))
 		return false;
@@ -238,22 +244,79 @@ note_leaders_duties(HaJoin *join, const HaClone *clone, HaFault *fault)
 	return ok;
 }
 
+static bool
+holds_standby(const HaJoinGiven *given)
+{
+	return !given->replace && given->wal == NULL &&
+		ha_files_exists(ha_path("%s/" HA_PGDATA_SIGNAL_STANDBY, given->places.data).text) &&
+		!ha_files_exists(ha_path("%s/" HA_LOCAL_STATE "/" HA_STORE_FILE, given->places.data).text);
+}
+
+/* All that can be checked while the standby runs comes before its stop. */
+static bool
+prepare_adoption(HaJoin *join, HaFault *fault)
+{
+	const HaJoinGiven *given = join->given;
+	const HaLocal *local = &join->local;
+	bool restarts = given->restart && join->running.port != 0;
+
+	if (!ha_pgdata_control(local->programs, local->data, &join->control, fault))
+		return false;
+	if (join->control.system_id != join->leader.system_id)
+		return ha_fault(fault, "join with an empty directory, or with --replace, to copy the leader",
+						"\"%s\" is of another PostgreSQL system", local->data);
+	if (join->running.port != 0 && (!restarts || join->control.state != HA_CONTROL_FOLLOWING))
+		return ha_fault(fault,
+						restarts ? "only a standby can be adopted; else use --replace" :
+								   "add --restart, or stop it first",
+						"a server runs in \"%s\"", local->data);
+	return ha_pgdata_setting(local->programs, local->config, "primary_slot_name", join->old_slot, fault) &&
+		ha_setup_begin(&join->before_adoption, local, fault) &&
+		ha_settings_gather(local, restarts && !ha_server_is_managed(), false, ha_command_teller(), fault) &&
+		ha_settings_check_last_start(local, &join->wishes, given->start && !ha_server_keeps_command_line(), fault) &&
+		ha_settings_check_address(local, &join->wishes, ha_command_teller(), fault) &&
+		ha_settings_check(local, join->member.priority > 0, fault) &&
+		(join->wishes.no_tls || ha_settings_check_tls(local, fault)) && ha_running_stop(&join->running, fault) &&
+		ha_newcomer_can_be_adopted(local, &join->leader, &join->contact.key, &join->control, fault);
+}
+
+static bool
+open_directory(HaJoin *join, HaFault *fault)
+{
+	HaJoinGiven *given = join->given;
+	HaPostmaster postmaster;
+
+	if (!ha_server_prepare(&given->places, given->service, fault) ||
+		!ha_reach_become_with_key(&given->places, &join->contact.key, fault))
+		return false;
+	join->places = given->places;
+	join->places.key = NULL; /* where the server will look for it */
+	given->adopt = given->adopt || holds_standby(given);
+	if (given->adopt)
+	{
+		if (!ha_local_open_plain(&join->local, &join->places, fault))
+			return false;
+		ha_running_look(&join->running, &join->local, given->log);
+		return true;
+	}
+	ha_pgdata_postmaster(given->places.data, &postmaster);
+	join->running = (HaRunning){.port = postmaster.alive ? postmaster.port : 0, .log = given->log};
+	return given->replace || ha_vacate_open(&join->local, &join->places, fault);
+}
+
 /* Nothing is stopped or moved for a cluster that can't be reached, or that refuses the name. */
 static bool
 look(HaJoin *join, HaFault *fault)
 {
 	HaClone clone;
 
-	if (!ha_reach_become_with_key(&join->given->places, &join->contact.key, fault))
+	if (!open_directory(join, fault))
 		return false;
 	join->wishes.no_tls = !ha_login_uses_tls(&join->contact.key);
-	join->places = join->given->places;
-	join->places.key = NULL; /* where the server will look for it */
-	if (join->given->adopt ? !ha_local_open_plain(&join->local, &join->places, fault) :
-							 !join->given->replace && !ha_vacate_open(&join->local, &join->places, fault))
-		return false;
 	if (!ha_contact_leader(&join->contact, &join->leader, NULL, CLUSTER_US, fault) || !check_config(join, fault) ||
 		!ha_advertised_check(&join->member, &join->wishes, join->given->start, fault) ||
+		(join->given->start &&
+		 !ha_advertised_check_port(&join->wishes, join->running.port, join->given->service, fault)) ||
 		!ha_settings_try_wishes(join->given->places.programs, &join->wishes, fault))
 		return false;
 	clone = clone_job(join);
@@ -266,11 +329,7 @@ look(HaJoin *join, HaFault *fault)
 	if (join->given->network == NULL && join->shown.network[0] != '\0')
 		join->wishes.network = join->shown.network;
 	if (join->given->adopt)
-		return ha_settings_check_last_start(&join->local, &join->wishes, join->given->start, fault) &&
-			ha_settings_check_address(&join->local, &join->wishes, ha_command_teller(), fault) &&
-			ha_newcomer_can_be_adopted(&join->local, &join->leader, clone.key, join->member.priority > 0,
-									   &join->control, fault) &&
-			note_leaders_duties(join, &clone, fault);
+		return note_leaders_duties(join, &clone, fault) && prepare_adoption(join, fault);
 	if (!ha_bring_check(&join->places, fault) ||
 		(join->given->replace &&
 		 !(ha_vacate(&join->vacated, &join->places, join->given->wal != NULL, fault) &&
@@ -483,7 +542,11 @@ ha_join_make(HaJoin *join, HaFault *fault)
 {
 	if (with_pool(look, join, fault) && ask_to_add(join, fault) && (join->given->adopt || copy_leader(join, fault)) &&
 		with_pool(write_all, join, fault))
+	{
+		ha_setup_keep(&join->before_adoption);
 		return true;
+	}
+	ha_setup_undo(&join->before_adoption);
 	if (join->copied)
 		ha_clone_remove(&join->copy, join->existed);
 	if (join->places.config != NULL)
@@ -492,5 +555,25 @@ ha_join_make(HaJoin *join, HaFault *fault)
 	if (join->added)
 		ha_leave_take_back(&join->contact, &join->member, CLUSTER_US);
 	ha_vacate_undo(&join->vacated);
+	ha_running_restore(&join->running);
 	return false;
+}
+
+void
+ha_join_drop_old_slot(HaJoin *join)
+{
+	static const char sql[] =
+		"SELECT slot_name, pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
+		" WHERE slot_name = $1 AND slot_type = 'physical' AND NOT active AND slot_name !~ '^pg_haops'";
+	const HaMember *leader = ha_config_member(&join->leader.config, join->leader.id);
+	char dropped[HA_PGDATA_VALUE_SIZE];
+	HaFault fault = {.text = ""};
+
+	if (join->old_slot[0] == '\0')
+		return;
+	if (!ha_pgconn_value(ha_member_target(&join->contact.key, leader), HA_SQL(sql, join->old_slot), dropped,
+						 sizeof(dropped), &fault))
+		ha_command_say("could not drop its former slot %s, which keeps WAL: %s", join->old_slot, fault.text);
+	else if (dropped[0] != '\0')
+		ha_command_say("dropped its former slot %s on %s", dropped, leader->name);
 }

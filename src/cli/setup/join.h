@@ -9,10 +9,10 @@
 #define HA_CLI_SETUP_JOIN_H
 
 #include "cli/reach.h"
+#include "cli/setup/running.h"
 #include "cli/setup/vacate.h"
 #include "settings/bring.h"
-
-#define HA_JOIN_NO_PORT 1 /* --address names none; nobody's PostgreSQL listens on port 1 */
+#include "settings/setup.h"
 
 /* The command line. */
 typedef struct HaJoinGiven
@@ -32,6 +32,8 @@ typedef struct HaJoinGiven
 	bool adopt;
 	bool replace;
 	bool start;
+	bool restart;
+	bool service;
 	HaOptionList settings;
 	HaOptionList mappings;
 } HaJoinGiven;
@@ -51,6 +53,9 @@ typedef struct HaJoin
 	HaControl control;
 	HaShown shown; /* the leader's configuration */
 	HaVacated vacated;
+	HaRunning running;
+	HaSetup before_adoption;
+	char old_slot[HA_PGDATA_VALUE_SIZE]; /* The adopted standby has used this slot on the leader. */
 	bool added;
 	char cluster[HA_NAME_SIZE]; /* its name */
 	bool leader_archives;
@@ -62,5 +67,8 @@ typedef struct HaJoin
 
 /* The server is not started. False with a fault. */
 extern bool ha_join_make(HaJoin *join, HaFault *fault);
+
+/* When the adopted standby follows by its new slot, this function drops the old one, which would only keep WAL. */
+extern void ha_join_drop_old_slot(HaJoin *join);
 
 #endif

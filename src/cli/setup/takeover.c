@@ -7,14 +7,14 @@
 #include <inttypes.h>
 
 #include "cli/command.h"
+#include "cli/setup/defaults.h"
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/process.h"
+#include "settings/settings.h"
 
 #define AGAIN_US (500 * HA_US_PER_MS)
 #define EXPIRY_SPARE_S 3
-#define STOP_S 3600
-#define PEER_PORT_OFFSET 2000 /* 5432 becomes 7432, and servers on one host stay apart */
 
 /* What comes from etcd is pasted into a shell. */
 static HaPath
@@ -35,7 +35,7 @@ ha_takeover_name(const char *theirs)
 }
 
 static HaPath
-address_of(const HaPatroniMember *member, long port_offset)
+address_of(const HaPatroniMember *member, bool of_peer)
 {
 	const char *colon = strrchr(member->address, ':');
 	bool has_port = colon != NULL && strchr(colon, ']') == NULL;
@@ -44,7 +44,7 @@ address_of(const HaPatroniMember *member, long port_offset)
 	return ha_path(
 		"%s:%ld",
 		only(member->address, has_port ? (size_t) (colon - member->address) : sizeof(member->address), "-.:[]").text,
-		port + port_offset <= UINT16_MAX ? port + port_offset : port - port_offset);
+		of_peer ? ha_defaults_peer_port((uint16_t) port) : port);
 }
 
 bool
@@ -59,23 +59,45 @@ ha_takeover_read(HaTakeover *takeover, HaFault *fault)
 		if (strcmp(member->name, patroni->leader) != 0)
 			continue;
 		takeover->name = ha_takeover_name(member->name);
-		takeover->address = address_of(member, 0);
-		takeover->peer = address_of(member, PEER_PORT_OFFSET);
+		takeover->address = address_of(member, false);
+		takeover->peer = address_of(member, true);
+		takeover->primary = member;
 	}
 	return true;
 }
 
-bool
-ha_takeover_check(const HaTakeover *takeover, const HaControl *control, HaFault *fault)
+/* A node's own patroni.yml can override the rules in etcd, so they count only if the primary's file has them. */
+static void
+share_rules(const HaLocal *local, HaAuthFileKind kind, const char *rules, char changes[HA_LEDGER_SIZE])
 {
-	return control->system_id == takeover->patroni.system_id ||
-		ha_fault(fault, "check the scope and --data",
-				 "Patroni's cluster %s has the system identifier %" PRIu64 ", this server %" PRIu64, takeover->scope,
-				 takeover->patroni.system_id, control->system_id);
+	char *file = ha_settings_read(local->config, ha_auth_rules_name(kind));
+	const char *rest = rules;
+	bool in_force = file != NULL && rules[0] != '\0';
+
+	for (HaSpan line; in_force && ha_conf_next(&rest, &line);)
+		in_force = memmem(file, strlen(file), line.at, (size_t) line.length) != NULL;
+	if (in_force && ha_auth_rules_add(kind, rules, changes))
+		ha_command_say("Patroni's rules of %s become those of the cluster", ha_auth_rules_name(kind));
+	else if (rules[0] != '\0')
+		ha_command_say("NOT carried over: the rules of %s in etcd; each node keeps its file", ha_auth_rules_name(kind));
+	free(file);
 }
 
-static bool
-await_expiry(const HaTakeover *takeover, HaFault *fault)
+bool
+ha_takeover_check(const HaTakeover *takeover, const HaLocal *local, const HaControl *control,
+				  char changes[HA_LEDGER_SIZE], HaFault *fault)
+{
+	if (control->system_id != takeover->patroni.system_id)
+		return ha_fault(fault, "check the scope and --data",
+						"Patroni's cluster %s has the system identifier %" PRIu64 ", this server %" PRIu64,
+						takeover->scope, takeover->patroni.system_id, control->system_id);
+	for (HaAuthFileKind kind = 0; kind < HA_AUTH_FILE_KINDS; kind++)
+		share_rules(local, kind, takeover->patroni.rules[kind], changes);
+	return true;
+}
+
+bool
+ha_takeover_await_expiry(const HaTakeover *takeover, HaFault *fault)
 {
 	static HaPatroni now;
 	int limit_s = takeover->patroni.ttl_s + EXPIRY_SPARE_S;
@@ -97,28 +119,6 @@ await_expiry(const HaTakeover *takeover, HaFault *fault)
 	return false;
 }
 
-/* Not pg_ctlcluster: it would ask systemd, which has not started this server. */
-bool
-ha_takeover_stop(const HaTakeover *takeover, const HaLocal *local, HaFault *fault)
-{
-	HaPath program = ha_path("%s/pg_ctl", local->programs);
-	HaPath limit = ha_path("--timeout=%d", STOP_S);
-	const char *argv[] = {program.text, "-D", local->data, "-m", "fast", limit.text, "stop", NULL};
-	char why[HA_PROCESS_TAIL_SIZE + 64];
-	HaProcessEnd end;
-	pid_t pid;
-
-	if (!await_expiry(takeover, fault))
-		return false;
-	if (!ha_pgdata_in_use(local->data, &pid))
-		return true;
-	ha_command_say("restarting the server");
-	if (ha_process_run(&(HaProcessJob){.argv = argv, .limit_us = (STOP_S + 1) * HA_SECOND_US}, &end))
-		return true;
-	ha_process_end_text(&end, why, sizeof(why));
-	return ha_fault(fault, "check whether it runs", "could not stop the server: pg_ctl %s", why);
-}
-
 void
 ha_takeover_tell_first_steps(const HaTakeover *takeover, const char *name, const char *address, const char *peer)
 {
@@ -127,56 +127,68 @@ ha_takeover_tell_first_steps(const HaTakeover *takeover, const char *name, const
 		   "Here, repeat this command without --dry-run; it restarts the server. Its options include:\n"
 		   "  --name %s --address %s --peer %s\n",
 		   name, address, peer);
-	puts("Standbys may pause replay until they have joined: move their readers to the primary.");
+	if (takeover->primary != NULL && takeover->primary->web_tags[0] != '\0')
+		printf("  --set 'pg_haops.web_tags=%s'\n", takeover->primary->web_tags);
 	if (takeover->patroni.sync > 0)
 		puts("Commits wait for no standby until the first one has joined.");
 }
 
-/* As Patroni names it. */
-static HaPath
-slot_of(const char *name)
+static void
+tell_tags(const HaPatroniMember *member, const char *name)
 {
-	HaPath slot = only(name, 63, "");
-
-	for (char *c = slot.text; *c != '\0'; c++)
-		*c = (char) tolower((unsigned char) *c);
-	return slot;
+	if (member->never_sync)
+		printf("  pg_haops tag %s never-synchronous\n", name);
+	if (member->clone_from)
+		printf("  pg_haops tag %s clone-from\n", name);
+	if (member->lost_tags[0] != '\0')
+		printf("  # NOT carried over: the tags %s\n", member->lost_tags);
 }
 
 static void
-tell_standby(const HaPatroniMember *member, const HaLocal *local, const char *through)
+tell_primary(const HaPatroniMember *member)
 {
 	HaPath name = ha_takeover_name(member->name);
-	HaPath slot = slot_of(member->name);
 
-	printf("On %s:\n  pg_haops join --adopt --name %s --address %s --peer %s --through %s --key key --start%s\n",
-		   name.text, name.text, address_of(member, 0).text, address_of(member, PEER_PORT_OFFSET).text, through,
-		   member->priority >= 0 ? ha_path(" --priority %d", member->priority).text : "");
-	if (member->never_sync)
-		printf("  pg_haops tag %s never-synchronous\n", name.text);
-	if (member->clone_from)
-		printf("  pg_haops tag %s clone-from\n", name.text);
-	if (ha_files_exists(ha_path("%s/pg_replslot/%s", local->data, slot.text).text))
-		printf("Then here, to release the WAL that Patroni kept for it:\n"
-			   "  psql -c \"SELECT pg_drop_replication_slot('%s')\"\n",
-			   slot.text);
+	if (member->priority < 0 && !member->never_sync && !member->clone_from && member->lost_tags[0] == '\0')
+		return;
+	printf("For the tags of %s, when the standbys have joined:\n", name.text);
+	if (member->priority >= 0)
+		printf("  pg_haops priority %s %d\n", name.text, member->priority);
+	tell_tags(member, name.text);
+}
+
+static void
+tell_standby(const HaPatroniMember *member, const char *through, bool as_service)
+{
+	HaPath name = ha_takeover_name(member->name);
+
+	printf("On %s:\n  pg_haops join --name %s --address %s --peer %s --through %s --key key --restart%s%s%s\n",
+		   name.text, name.text, address_of(member, false).text, address_of(member, true).text, through,
+		   as_service ? " --service" : "",
+		   member->priority >= 0 ? ha_path(" --priority %d", member->priority).text : "",
+		   member->web_tags[0] != '\0' ? ha_path(" --set 'pg_haops.web_tags=%s'", member->web_tags).text : "");
+	tell_tags(member, name.text);
 }
 
 void
-ha_takeover_tell_standbys(const HaTakeover *takeover, const HaLocal *local, const char *peer)
+ha_takeover_tell_standbys(const HaTakeover *takeover, const HaLocal *local, const char *peer, bool as_service)
 {
 	const HaPatroni *patroni = &takeover->patroni;
 
-	printf("\nOn each standby, copy %s, run pg_ctl stop, and then pg_haops join --adopt.\n", local->key_file);
+	printf("\nOn each standby, copy %s to ./key, and run its commands.\n", local->key_file);
 	for (const HaPatroniMember *member = patroni->member; member < patroni->member + patroni->member_count; member++)
 		if (patroni->leader[0] != '\0' && strcmp(member->name, patroni->leader) != 0)
-			tell_standby(member, local, peer);
+			tell_standby(member, peer, as_service);
+	if (takeover->primary != NULL)
+		tell_primary(takeover->primary);
 	if (patroni->leader[0] == '\0')
 		puts("Patroni's list of members has expired: use the commands of the dry run. Without one, give --priority 0\n"
-			 "for nofailover, set the tags with pg_haops tag, and drop the standbys' old slots here.");
+			 "for nofailover, and set the tags with pg_haops tag and pg_haops.web_tags.");
 	puts("Then remove Patroni from every node: if it starts again, it takes pg_haops out of postgresql.conf.");
 	if (patroni->sync > 0 && patroni->sync_strict)
 		printf("For synchronous_mode_strict:\n  pg_haops sync %d --at-least 1\n", patroni->sync);
+	if (patroni->lost_options[0] != '\0')
+		printf("NOT carried over from Patroni's configuration: %s. See docs/migration.md.\n", patroni->lost_options);
 	if (patroni->permanent_slots)
 		puts("Patroni's permanent slots stay on this server; pg_haops doctor says whether they survive a failover.");
 }

@@ -18,6 +18,7 @@ typedef struct HaTakeover
 	HaPath name;
 	HaPath address;
 	HaPath peer;
+	const HaPatroniMember *primary; /* This is NULL then. */
 } HaTakeover;
 
 /* A scope or a member of Patroni as a valid name. */
@@ -25,15 +26,17 @@ extern HaPath ha_takeover_name(const char *theirs);
 
 extern bool ha_takeover_read(HaTakeover *takeover, HaFault *fault);
 
-/* Is it the cluster of this data directory? */
-extern bool ha_takeover_check(const HaTakeover *takeover, const HaControl *control, HaFault *fault);
+/* Is it the cluster of this data directory? Adds Patroni's authentication rules to the cluster's first settings. */
+extern bool ha_takeover_check(const HaTakeover *takeover, const HaLocal *local, const HaControl *control,
+							  char changes[HA_LEDGER_SIZE], HaFault *fault);
 
-/* Waits until no Patroni runs, for as long as its keys take to expire. Then stops the server. */
-extern bool ha_takeover_stop(const HaTakeover *takeover, const HaLocal *local, HaFault *fault);
+/* Waits until no Patroni runs, for as long as its keys take to expire. */
+extern bool ha_takeover_await_expiry(const HaTakeover *takeover, HaFault *fault);
 
 /* The commands that are left to run. */
 extern void
 ha_takeover_tell_first_steps(const HaTakeover *takeover, const char *name, const char *address, const char *peer);
-extern void ha_takeover_tell_standbys(const HaTakeover *takeover, const HaLocal *local, const char *peer);
+extern void
+ha_takeover_tell_standbys(const HaTakeover *takeover, const HaLocal *local, const char *peer, bool as_service);
 
 #endif

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "cli/command.h"
-#include "cli/machine.h"
+#include "cli/service/server.h"
 #include "cli/setup/vacate.h"
 #include "common/files.h"
 
@@ -25,8 +25,7 @@ ha_vacate_open(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 	if (ha_local_open_new(local, places, fault))
 		return true;
 	if (holds_server(places->data) && fault->code == HA_FAULT_DIRECTORY_NOT_EMPTY)
-		snprintf(fault->hint, sizeof(fault->hint),
-				 "it holds a server: --replace moves it aside, --adopt takes a standby as it is");
+		snprintf(fault->hint, sizeof(fault->hint), "it holds a server that is no standby: --replace moves it aside");
 	return false;
 }
 
@@ -55,10 +54,10 @@ ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, bool wal_placed, HaFa
 	if (!wal_placed && ha_files_is_apart(ha_path("%s/pg_wal", data).text))
 		return ha_fault(fault, "give --wal-directory: an empty directory there, or DATA/pg_wal to have it inside",
 						"the WAL of \"%s\" lies elsewhere, and stays with it", data);
-	if (ha_pgdata_in_use(data, &pid) && ha_machine_log() == NULL)
+	if (ha_pgdata_in_use(data, &pid) && !ha_server_is_managed())
 		return ha_fault(fault, "stop it with pg_ctl stop -m fast", "a server (process %d) runs in \"%s\"", (int) pid,
 						data);
-	if (ha_pgdata_in_use(data, &pid) && !(vacated->stopped = ha_machine_control(false, fault)))
+	if (ha_pgdata_in_use(data, &pid) && !(vacated->stopped = ha_server_stop(fault)))
 		return false;
 	if (rename(data, kept.text) != 0)
 		return ha_fault(fault, "empty it yourself, and join without --replace", "\"%s\" can't be renamed: %s", data,
@@ -77,6 +76,6 @@ ha_vacate_undo(const HaVacated *vacated)
 		ha_fault(&fault, NULL, "\"%s\" can't be moved back: %s", vacated->kept.text, strerror(errno));
 	else if (vacated->kept.text[0] != '\0')
 		ha_command_say("the server that was here is back in its place");
-	if (fault.text[0] != '\0' || (vacated->stopped && !ha_machine_control(true, &fault)))
+	if (fault.text[0] != '\0' || (vacated->stopped && !ha_server_start(&fault)))
 		ha_command_warn(&fault);
 }

@@ -214,7 +214,8 @@ check_settings(const HaReach *reach, HaFindings *findings)
 
 	if (!check_library(reach, findings))
 		return;
-	if (ha_settings_check(&reach->local, self == NULL || self->priority > 0, &fault) &&
+	if (ha_settings_check_auto_conf(&reach->local, &fault) &&
+		ha_settings_check(&reach->local, self == NULL || self->priority > 0, &fault) &&
 		(!ha_login_uses_tls(&reach->contact.key) || ha_settings_check_tls(&reach->local, &fault)))
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL,
 						self == NULL || self->priority > 0 ? "its settings allow it to lead" :

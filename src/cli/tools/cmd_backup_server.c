@@ -1,15 +1,17 @@
 /*
  * cmd_backup_server.c: `pg_haops backup-server`, and `pg_haops backup-key`, which prints its key on a member.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/commands.h"
 #include "cli/machine.h"
 #include "cli/reach.h"
-#include "cli/reach.h"
+#include "cli/service/program.h"
 #include "backup/daemon/backup.h"
 #include "common/clock.h"
 #include "common/files.h"
@@ -21,6 +23,9 @@
 #include "common/pure/text.h"
 
 #define POSTGRES_PORT 5432
+#define SERVICE_USER "haops-backup"
+#define SERVICE_HOME "/var/lib/pg_haops-backup"
+#define SERVICE_KEY SERVICE_HOME "/backup.key"
 #define LENGTH_MIN_US (100 * HA_US_PER_MS)
 
 static HaBackupOrder order;
@@ -34,13 +39,14 @@ static struct
 	const char *keep;
 	const char *report_every;
 	bool remove;
+	bool service;
 	HaLocalPlaces places;
 } given;
 
 static const HaOption options[] =
 	{{"dir", HA_OPTION_TEXT, &order.directory, "DIR", "the repository; created if missing", 0, 0},
 	 {"key", HA_OPTION_TEXT, &order.key_file, "FILE", "file with the output of pg_haops backup-key", 0, 0},
-	 {"join", HA_OPTION_TEXT, &given.join, "HOST[:PORT]",
+	 {"through", HA_OPTION_TEXT, &given.join, "HOST[:PORT]",
 	  "address of any member's PostgreSQL;\nneeded at the first start", 0, 0},
 	 {"at", HA_OPTION_TEXT, &order.at, "'DAY HH:MM'", "when the schedule begins (Sun 01:00)", 0, 0},
 	 {"full-every", HA_OPTION_TEXT, &given.full_every, "TIME", "time between full backups, in s, min, h or d (7d)", 0,
@@ -58,6 +64,8 @@ static const HaOption options[] =
 	  "command that copies file %f from your own archive\nto %p; enables checks of that archive", 0, 0},
 	 {"compress", HA_OPTION_FLAG, &order.compress, NULL, "compress backups in transit, for a slow network", 0, 0},
 	 HA_STANZA_OPTIONS(order.stanza),
+	 {"service", HA_OPTION_FLAG, &given.service, NULL,
+	  "as root: let systemd run it with these options, as\nthe owner of DIR, or else as " SERVICE_USER, 0, 0},
 	 {"remove", HA_OPTION_FLAG, &given.remove, NULL, "remove this backup server from the cluster, and exit", 0, 0},
 	 {"programs", HA_OPTION_TEXT, &order.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
@@ -117,7 +125,7 @@ read_order(void)
 						  order.drill_directory);
 	else
 		return (given.join == NULL ||
-				ha_reach_address(&command, "join", given.join, POSTGRES_PORT, order.join_host, &order.join_port)) &&
+				ha_reach_address(&command, "through", given.join, POSTGRES_PORT, order.join_host, &order.join_port)) &&
 			read_length("full-every", given.full_every, "7d", &order.full_every_us) &&
 			read_length("incremental-every", given.incremental_every, "1d", &order.incremental_every_us) &&
 			((given.drill_every != NULL && strcmp(given.drill_every, "never") == 0) ||
@@ -125,6 +133,72 @@ read_order(void)
 			read_length("keep", given.keep, "14d", &order.keep_us) &&
 			read_length("report-every", given.report_every, "10s", &order.report_every_us);
 	return false;
+}
+
+/* ---- As a service ---- */
+
+static char *key_text;
+static size_t key_bytes;
+
+/* A key that the cluster refuses must not replace the one with which the service runs. */
+static bool
+prepare_service(HaFault *fault)
+{
+	bool ok;
+
+	order.key_file = SERVICE_KEY ".given";
+	ok = (ha_files_write(order.key_file, key_text, key_bytes, 0600) ||
+		  ha_fault(fault, NULL, "could not write \"%s\": %s", order.key_file, strerror(errno))) &&
+		ha_backup_check(&order, ha_command_teller(), fault) &&
+		(rename(order.key_file, SERVICE_KEY) == 0 ||
+		 ha_fault(fault, NULL, "could not write \"" SERVICE_KEY "\": %s", strerror(errno)));
+	(void) unlink(order.key_file);
+	return ok;
+}
+
+/* The unit gets a copy of the key that its account can read. A running service holds the repository's lock. */
+static HaExit
+install_service(void)
+{
+	static HaUnit unit;
+	static HaUnit present;
+	static HaPath paths[2];
+	const char *arguments[HA_COMMAND_WORDS_MAX];
+	const char *key_file = order.key_file;
+	HaFault fault = {.text = ""};
+	bool was_stopped;
+	HaExit code;
+
+	ha_program_choose_user(&unit, order.directory, SERVICE_USER);
+	order.directory = unit.directory.text;
+	order.key_file = SERVICE_KEY;
+	if (order.programs != NULL)
+	{
+		paths[0] = ha_machine_absolute(order.programs);
+		order.programs = paths[0].text;
+	}
+	if (order.stanza.config != NULL)
+	{
+		paths[1] = ha_machine_absolute(order.stanza.config);
+		order.stanza.config = paths[1].text;
+	}
+	given.service = false;
+	ha_command_words(&command, arguments);
+	if (!ha_unit_check_manager(&fault) || !ha_unit_describe_backup_server(&unit, arguments, &fault))
+		return ha_command_fail(&command, &fault);
+	key_text = ha_files_read(key_file, HA_LOGIN_BACKUP_KEY_SIZE, &key_bytes);
+	if (key_text == NULL)
+		ha_fault(&fault, "pg_haops backup-key prints it on a member", "could not read the key file \"%s\": %s",
+				 key_file, strerror(errno));
+	if (key_text == NULL || !ha_program_make_directory(&unit, SERVICE_HOME, &fault) ||
+		!ha_program_make_directory(&unit, order.directory, &fault))
+		return ha_command_fail(&command, &fault);
+	present.directory = unit.directory;
+	was_stopped = ha_unit_find_own(&present) && ha_unit_control(&present, "stop", &fault);
+	code = ha_program_install(&command, &unit, prepare_service);
+	if (code != HA_EXIT_OK && was_stopped)
+		(void) ha_unit_control(&present, "start", &fault);
+	return code;
 }
 
 int
@@ -140,6 +214,9 @@ ha_cmd_backup_server(int argc, char **argv)
 	if (!read_order())
 		return HA_EXIT_USAGE;
 	unsetenv("PGPASSWORD"); /* libpq would prefer it to the file of passwords */
+	if (given.service)
+		return given.remove ? ha_command_misuse(&command, "pg_haops service --remove removes the service") :
+							  install_service();
 	ha_process_catch_signals();
 	if (!(given.remove ? ha_backup_remove : ha_backup_run)(&order, teller, &fault))
 		return ha_command_fail(&command, &fault);
@@ -182,7 +259,7 @@ ha_cmd_backup_key(int argc, char **argv)
 	if (fstat(STDOUT_FILENO, &output) == 0 && S_ISREG(output.st_mode))
 		(void) !fchmod(STDOUT_FILENO, 0600);
 	ok = (given.places.data == NULL ||
-		  (ha_machine_become_owner(&given.places, false, &fault) && ha_local_look(&local, &given.places, &fault))) &&
+		  (ha_machine_become_owner(&given.places, &fault) && ha_local_look(&local, &given.places, &fault))) &&
 		ha_local_read_key(given.places.data == NULL ? given.places.key : local.key_file, &key, &fault) &&
 		((ha_login_backup_key(&key, text) && fputs(text, stdout) >= 0 && fflush(stdout) == 0) ||
 		 ha_fault(&fault, NULL, "the key can't be written"));

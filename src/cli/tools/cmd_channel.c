@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "cli/commands.h"
+#include "cli/json_output.h"
 #include "cli/tools/channel_server.h"
 #include "common/path.h"
 #include "common/secret.h"
@@ -16,6 +17,7 @@ static const char *of_member;
 static bool replace;
 static bool force;
 static bool no_test;
+static bool as_json;
 
 static const HaOption options[] =
 	{HA_REACH_OPTIONS(reach),
@@ -24,6 +26,7 @@ static const HaOption options[] =
 	 {"no-test", HA_OPTION_FLAG, &no_test, NULL, "add, copy: send no test message", 0, 0},
 	 {"member", HA_OPTION_TEXT, &of_member, "NAME", "list, test: only this node; copy: from this node", 0, 0},
 	 {"force", HA_OPTION_FLAG, &force, NULL, "apply the change even if a node does not answer", 0, 0},
+	 {"json", HA_OPTION_FLAG, &as_json, NULL, "list: print JSON", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"channel",
@@ -126,6 +129,19 @@ same(const HaChannelFile *a, const HaChannelFile *b)
 
 #define ROW "%-12s %-12s %-9s %-9s %s\n"
 
+static json_t *rows;
+
+static void
+add_row(const char *name, const char *node, const char *type, const char *state, const char *answer)
+{
+	if (as_json)
+		json_array_append_new(rows,
+							  json_pack("{ssssss?ssso}", "channel", name, "node", node, "type", type, "state", state,
+										"last_answer", ha_json_output_text(answer)));
+	else
+		printf(ROW, name, node, type != NULL ? type : "-", state, answer);
+}
+
 /* Prints a line of a server's list, and with the first holder the nodes that lack the channel. True if all is well. */
 static bool
 list_channel(int index, char *line, HaFault *fault)
@@ -138,12 +154,12 @@ list_channel(int index, char *line, HaFault *fault)
 	if (line == NULL || !ha_channel_is_name(name) || !read_all(name, fault))
 		return false;
 	well = !held[index].exists || same(&held[index], &held[first_holder()]);
-	printf(ROW, name, server[index].name, type, state,
-		   well ? line : ha_path("(differs from %s) %s", server[first_holder()].name, line).text);
+	add_row(name, server[index].name, type, state,
+			well ? line : ha_path("(differs from %s) %s", server[first_holder()].name, line).text);
 	for (int i = 0; index == first_holder() && i < count; i++)
 	{
 		if (!held[i].exists)
-			printf(ROW, name, server[i].name, "-", "missing", ha_path("run: pg_haops channel copy %s", name).text);
+			add_row(name, server[i].name, NULL, "missing", ha_path("run: pg_haops channel copy %s", name).text);
 		well = well && held[i].exists;
 	}
 	return well && strcmp(state, ha_queue_state_name(HA_QUEUE_WORKING)) == 0;
@@ -155,12 +171,16 @@ list(void)
 	HaFault fault = {0};
 	bool well = absent == 0;
 
-	printf(ROW, "channel", "node", "type", "state", "last answer");
+	rows = as_json ? json_array() : NULL;
+	if (!as_json)
+		printf(ROW, "channel", "node", "type", "state", "last answer");
 	for (int i = 0; i < count; i++)
 		for (char *rest = server[i].list; fault.text[0] == '\0' && rest != NULL && *rest != '\0';)
 			well = list_channel(i, strsep(&rest, "\n"), &fault) && well;
 	if (fault.text[0] != '\0')
 		return ha_command_fail(&command, &fault);
+	if (as_json)
+		ha_json_output_print(rows);
 	return well ? HA_EXIT_OK : HA_EXIT_UNHEALTHY;
 }
 
@@ -292,6 +312,8 @@ read_words(const char *verb, int words, char **word)
 		return ha_command_misuse(&command, "a channel's name has up to 31 of a-z 0-9 _ -");
 	if (of_member != NULL && (adds || removes))
 		return ha_command_misuse(&command, "--member goes with list, test and copy: every node needs every channel");
+	if (as_json && named)
+		return ha_command_misuse(&command, "--json goes with list");
 	if (from_file != NULL && !adds)
 		return ha_command_misuse(&command, "--file goes with add");
 	if (from_file != NULL && !ha_channel_input_file(&wanted, from_file, &fault))

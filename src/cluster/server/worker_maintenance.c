@@ -16,6 +16,7 @@
 #include "catalog/pg_control.h"
 #include "cluster/server/archived_timelines.h"
 #include "cluster/server/guc_hooks.h"
+#include "cluster/server/planned_stop.h"
 #include "cluster/server/shmem.h"
 #include "common/controldata_utils.h"
 #include "common/clock.h"
@@ -29,6 +30,7 @@
 #include "replication/server/prefetch.h"
 #include "fence/server/catalog_locks.h"
 #include "settings/server/addresses.h"
+#include "settings/server/auth_files.h"
 #include "settings/server/configuration.h"
 #include "replication/server/consumers.h"
 #include "replication/server/demands.h"
@@ -325,6 +327,7 @@ static const struct
 	{.run = ha_ledger_repeat},
 	{.run = ha_addresses_record},
 	{.run = look_at_pause},
+	{.run = ha_planned_stop_look},
 	{.run = ha_promotion_look},
 	{.run = ha_prefetch_look},
 	{.poll = look_at_login},
@@ -367,6 +370,7 @@ ha_worker_maintenance_main(Datum arg)
 			ConfigReloadPending = false;
 			ProcessConfigFile(PGC_SIGHUP);
 		}
+		ha_auth_files_look(reload);
 		ha_configuration_look(reload);
 		for (size_t i = 0; i < lengthof(duties); i++)
 		{

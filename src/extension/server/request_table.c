@@ -6,12 +6,14 @@
 #include "extension/server/request_table.h"
 
 #include "cluster/server/guc_hooks.h"
+#include "cluster/server/planned_stop.h"
 #include "commands/defrem.h"
 #include "libpq/libpq-be.h"
 #include "notify/pure/channel_admin.h"
 #include "notify/server/channel_admin.h"
 #include "pgtools/login.h"
 #include "pgtools/schema.h"
+#include "settings/server/auth_files.h"
 #include "settings/server/ledger_record.h"
 #include "settings/server/logins.h"
 #include "settings/server/shown.h"
@@ -58,6 +60,8 @@ static const Request requests[] = {
 	 .refusal = "must be superuser to manage channels"},
 	{"pg_haops_try", MEMBERS, .carry_out = ha_ledger_try},
 	{"pg_haops_store", MEMBERS, .carry_out = ha_ledger_store},
+	{"pg_haops_try_rules", MEMBERS, .carry_out = ha_auth_files_try},
+	{"pg_haops_stop", MEMBERS, .carry_out = ha_planned_stop_carry_out},
 	{HA_SCHEMA_CHECK, MEMBERS, .carry_out = ha_extension_update_check},
 	{HA_SCHEMA_UPDATE, MEMBERS, .carry_out = ha_extension_update_update},
 	{HA_SCHEMA_INSTALL, MEMBERS, .carry_out = ha_extension_update_create},

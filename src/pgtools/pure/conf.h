@@ -10,6 +10,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* These lines enclose the block of conffile.h. */
+#define HA_CONF_MARK_BEGIN "# ---- pg_haops: written by its program; changes between these marks are lost ----"
+#define HA_CONF_MARK_END "# ---- pg_haops: end ----"
+
 /* A part of a text, not closed by a zero. */
 typedef struct HaSpan
 {

@@ -40,6 +40,40 @@ ha_ledger_next_setting(const char **ledger, HaSpan *line)
 	return false;
 }
 
+HaSpan
+ha_ledger_name(HaSpan line)
+{
+	HaSpan word = {line.at, (int) strcspn(line.at, " \t\n")};
+
+	return ha_conf_is(word, HA_LEDGER_HBA) || ha_conf_is(word, HA_LEDGER_IDENT) ? word : ha_conf_name(line);
+}
+
+HaSpan
+ha_ledger_find(const char *ledger, HaSpan name)
+{
+	HaSpan found = {"", 0};
+
+	if (name.length == 0 || name.at[0] != '#')
+		return ha_conf_find(ledger, name);
+	for (HaSpan line; ha_conf_next(&ledger, &line);)
+	{
+		if (ha_ledger_name(line).length == name.length && memcmp(line.at, name.at, (size_t) name.length) == 0)
+			found = line;
+	}
+	return found;
+}
+
+static bool
+next_setting_or_rules(const char **ledger, HaSpan *line)
+{
+	while (ha_conf_next(ledger, line))
+	{
+		if (ha_ledger_name(*line).length > 0 && !ha_conf_is(ha_conf_name(*line), HA_LEDGER_VERSION))
+			return true;
+	}
+	return false;
+}
+
 /* Takes what stands behind the last tab from the line. */
 static bool
 last_field(HaSpan *line, HaSpan *field)
@@ -90,20 +124,32 @@ add_entry(char *text, const HaLedgerEntry *e)
 	return false;
 }
 
+/* The name of rules stays when they are no longer shared, so that a node that was down learns it too. */
 static bool
 add_settings(const char *ledger, const char *changes, char *next)
 {
 	bool ok = true;
 
-	for (HaSpan line; ok && ha_ledger_next_setting(&ledger, &line);)
-		ok = ha_conf_find(changes, ha_conf_name(line)).length > 0 || add(next, line);
-	for (HaSpan line; ok && ha_ledger_next_setting(&changes, &line);)
+	for (HaSpan line; ok && next_setting_or_rules(&ledger, &line);)
+		ok = ha_ledger_find(changes, ha_ledger_name(line)).length > 0 || add(next, line);
+	for (HaSpan line; ok && next_setting_or_rules(&changes, &line);)
 	{
-		HaSpan name = ha_conf_name(line);
+		HaSpan name = ha_ledger_name(line);
 
-		ok = ha_conf_find(changes, name).length > 0 || name.length == line.length || add(next, line);
+		ok = ha_ledger_find(changes, name).length > 0 || ha_conf_name(line).length == line.length || add(next, line);
 	}
 	return ok;
+}
+
+void
+ha_ledger_undoing(const char *ledger, int version, char changes[HA_LEDGER_SIZE])
+{
+	changes[0] = '\0';
+	for (HaLedgerEntry entry; ha_ledger_next_entry(&ledger, &entry);)
+	{
+		if (entry.version == version)
+			(void) add(changes, entry.before); /* It has come out of a text of that size. */
+	}
 }
 
 /* A change stays whole, or goes: half of one could not be undone. */
@@ -133,13 +179,13 @@ ha_ledger_change(const char *ledger, const char *changes, const char *stamp, cha
 	snprintf(next, HA_LEDGER_SIZE, HEAD HA_LEDGER_VERSION " = %d\n", entry.version);
 	if (!add_settings(ledger, changes, next))
 		return -1;
-	while (ha_ledger_next_setting(&changes, &entry.after))
+	while (next_setting_or_rules(&changes, &entry.after))
 	{
-		HaSpan name = ha_conf_name(entry.after);
+		HaSpan name = ha_ledger_name(entry.after);
 
-		entry.before = ha_conf_find(ledger, name);
+		entry.before = ha_ledger_find(ledger, name);
 		entry.before = entry.before.length > 0 ? entry.before : name;
-		if (ha_conf_find(changes, name).length > 0 ||
+		if (ha_ledger_find(changes, name).length > 0 ||
 			(entry.before.length == entry.after.length &&
 			 memcmp(entry.before.at, entry.after.at, (size_t) entry.after.length) == 0))
 			continue;

@@ -15,6 +15,14 @@
 #define HA_LEDGER_RECORD_HEAD "pg_haops settings 1" /* in the WAL, with its zero; then the file, with its zero */
 #define HA_LEDGER_SIZE 65536 /* with the closing zero; the oldest history gives way */
 
+/* These names begin the lines that hold rules (auth_rules.h). They change as settings do, but are comments. */
+#define HA_LEDGER_HBA "#pg_hba.conf"
+#define HA_LEDGER_IDENT "#pg_ident.conf"
+
+/* A session has these settings after it has tried a ledger's rules (settings/server/auth_files.h). */
+#define HA_LEDGER_RULES_DIFFER "haops_trial.rules_differ"
+#define HA_LEDGER_LOCKED_OUT "haops_trial.locked_out"
+
 typedef struct HaLedgerEntry
 {
 	int version;
@@ -29,6 +37,13 @@ extern int ha_ledger_version(const char *ledger);
 /* The next setting, or the next line of history, the newest first. False when there is none. */
 extern bool ha_ledger_next_setting(const char **ledger, HaSpan *line);
 extern bool ha_ledger_next_entry(const char **ledger, HaLedgerEntry *entry);
+
+/* These functions are like those of conf.h, and know the lines of rules too. */
+extern HaSpan ha_ledger_name(HaSpan line);
+extern HaSpan ha_ledger_find(const char *ledger, HaSpan name);
+
+/* This function writes the changes that take that version back. */
+extern void ha_ledger_undoing(const char *ledger, int version, char changes[HA_LEDGER_SIZE]);
 
 /*
  * The next version. Returns how many settings it changes, or -1 when they don't fit. Of two changes of one name the

@@ -135,13 +135,15 @@ place_of(const HaClone *clone, const char *location)
 {
 	for (int i = 0; i < clone->mapping_count; i++)
 	{
-		const char *equals = strchr(clone->mapping[i], '=');
-		size_t length = equals != NULL ? (size_t) (equals - clone->mapping[i]) : 0;
+		const char *old = clone->mapping[i];
+		const char *rest = location;
 
-		while (length > 1 && clone->mapping[i][length - 1] == '/')
-			length--;
-		if (length > 0 && strncmp(clone->mapping[i], location, length) == 0 && location[length] == '\0')
-			return equals + 1;
+		/* As for pg_basebackup, a backslash protects an equals sign in the old path. */
+		while (*rest != '\0' && (*rest == '=' ? strncmp(old, "\\=", 2) == 0 : *old == *rest))
+			old += *rest++ == '=' ? 2 : 1;
+		old += strspn(old, "/");
+		if (*rest == '\0' && *old == '=')
+			return old + 1;
 	}
 	return location;
 }

@@ -15,8 +15,10 @@
 #include "common/pure/foreign_message.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"
+#include "member/local.h"
 #include "member/store.h"
 #include "postmaster/bgworker_internals.h"
+#include "replication/server/promotion.h"
 #include "replication/walsender.h"
 #include "runtime/server/guc.h"
 #include "runtime/server/workers.h"
@@ -185,6 +187,28 @@ ha_demands_note(const ErrorData *error)
 	ha_guc_state_path(NULL, state);
 	snprintf(text, sizeof(text), "%d", max_locks_per_xact * LOCKS_FACTOR);
 	(void) ha_files_write_line(state, LOCKS_FILE, text);
+}
+
+/*
+ * Only this process has the lower values, and it ends with the promotion. XLogReportParameters() then finds no change
+ * (15 to 19; 629_adopt_running.pl).
+ */
+void
+ha_demands_spare_standbys(const ErrorData *error)
+{
+	static bool done = false;
+	ControlFileData *control;
+	bool whole;
+
+	if (done || !ha_promotion_takes_timeline(error))
+		return;
+	done = true;
+	control = get_controlfile(DataDir, &whole);
+	if (whole && max_worker_processes <= HA_SETTINGS_WORKERS_MIN)
+		max_worker_processes = Min(max_worker_processes, control->max_worker_processes);
+	if (whole && max_wal_senders <= HA_SETTINGS_SENDERS_MIN)
+		max_wal_senders = Min(max_wal_senders, control->max_wal_senders);
+	pfree(control);
 }
 
 /* For one start only: the machine may not have the memory. */

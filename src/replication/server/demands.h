@@ -50,6 +50,15 @@ extern const char *ha_demands_raised(void);
 extern void ha_demands_note(const ErrorData *error);
 
 /*
+ * The startup process calls this for what it logs. A standby that is no member would pause its replay when the WAL
+ * reports the higher max_worker_processes and max_wal_senders that create has set. PostgreSQL compares them because the
+ * standby must have room for the primary's running transactions, at 65 for each process. Our workers have a few short
+ * transactions, and WAL senders none. So a new leader leaves what the WAL has said of these two limits, unless somebody
+ * has raised them further.
+ */
+extern void ha_demands_spare_standbys(const ErrorData *error);
+
+/*
  * Is a setting of this server lower than its WAL demands by now? Then replay is paused, because the primary was
  * started with a higher value, and goes on after a restart. `control` is the present control file.
  */

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "access/transam.h"
+#include "access/xlogrecovery.h"
 #include "common/file_perm.h"
 #include "common/files.h"
 #include "replication/server/shmem.h"
@@ -127,4 +128,11 @@ ha_promotion_keep_standby_signal(void)
 		ereport(WARNING,
 				(errcode_for_file_access(), errmsg("pg_haops: could not create \"%s\": %m", STANDBY_SIGNAL_FILE)));
 	complained = !ok;
+}
+
+bool
+ha_promotion_takes_timeline(const ErrorData *error)
+{
+	return error->elevel == LOG && error->funcname != NULL && strcmp(error->funcname, "StartupXLOG") == 0 &&
+		PromoteIsTriggered() && RecoveryInProgress();
 }

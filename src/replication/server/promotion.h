@@ -36,4 +36,10 @@ extern void ha_promotion_look(void);
  */
 extern void ha_promotion_keep_standby_signal(void);
 
+/*
+ * The startup process asks this about what it logs. After the promotion was triggered, the first message of
+ * StartupXLOG() itself names the new timeline. It comes when replay has ended, and before any WAL is written.
+ */
+extern bool ha_promotion_takes_timeline(const ErrorData *error);
+
 #endif

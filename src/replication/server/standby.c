@@ -130,6 +130,7 @@ emit_log(ErrorData *error)
 		ha_promotion_guard();
 		ha_demands_note(error);
 		ha_unlogged_on_log(error);
+		ha_demands_spare_standbys(error);
 		if (begins_to_wait(error) && pg_atomic_read_u32(&ha_replication_shmem->misconfigured) != 0)
 			ha_orders_obey();
 	}

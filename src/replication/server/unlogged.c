@@ -14,6 +14,7 @@
 #include "common/controldata_utils.h"
 #include "common/file_perm.h"
 #include "common/files.h"
+#include "replication/server/promotion.h"
 #include "storage/bufmgr.h"
 #include "storage/procsignal.h"
 #include "storage/smgr.h"
@@ -238,17 +239,13 @@ restore(const glob_t *links)
 	ereport(LOG, errmsg("pg_haops: unlogged relations keep their contents from the clean shutdown"));
 }
 
-/*
- * After the promotion was triggered, the first message of StartupXLOG() itself names the new timeline. It comes after
- * ResetUnloggedRelations() and before any WAL is written. 630_unlogged.pl watches it.
- */
+/* That message comes after ResetUnloggedRelations(). 630_unlogged.pl watches it. */
 void
 ha_unlogged_on_log(const ErrorData *error)
 {
 	glob_t links;
 
-	if (manifest.files == 0 || error->elevel != LOG || error->funcname == NULL ||
-		strcmp(error->funcname, "StartupXLOG") != 0 || !PromoteIsTriggered() || !RecoveryInProgress())
+	if (manifest.files == 0 || !ha_promotion_takes_timeline(error))
 		return;
 	find_links(&links);
 	if (links.gl_pathc != manifest.files)

@@ -29,8 +29,8 @@
 #include "utils/guc.h"
 #include "utils/varlena.h"
 
-static const char *
-read_file(void)
+const char *
+ha_ledger_read(void)
 {
 	char *text = ha_files_read(HA_LEDGER_FILE, HA_LEDGER_SIZE - 1, NULL);
 	const char *copy = pstrdup(text != NULL ? text : "");
@@ -256,7 +256,7 @@ static void
 store(const char *text)
 {
 	LWLockAcquire(AutoFileLock, LW_EXCLUSIVE);
-	if (ha_ledger_version(text) != ha_ledger_version(read_file()) + 1)
+	if (ha_ledger_version(text) != ha_ledger_version(ha_ledger_read()) + 1)
 		ereport(ERROR, (errmsg("somebody else has changed the cluster's settings meanwhile")));
 	if (!write_record(text))
 		ereport(ERROR, (errmsg("this server takes no writes at the moment")));
@@ -267,8 +267,8 @@ store(const char *text)
 }
 
 /* Settings may be secrets, so the statement that carries them is neither logged nor shown. */
-static void
-hide_statement(void)
+void
+ha_ledger_hide_statement(void)
 {
 	SetConfigOption("log_min_error_statement", "panic", PGC_SUSET, PGC_S_OVERRIDE);
 	SetConfigOption("log_min_duration_statement", "-1", PGC_SUSET, PGC_S_OVERRIDE);
@@ -279,14 +279,14 @@ hide_statement(void)
 void
 ha_ledger_try(const char *text)
 {
-	hide_statement();
+	ha_ledger_hide_statement();
 	ha_trial_start(try_text(text));
 }
 
 void
 ha_ledger_store(const char *text)
 {
-	hide_statement();
+	ha_ledger_hide_statement();
 	(void) try_text(text);
 	store(text);
 }
@@ -303,7 +303,7 @@ ha_ledger_repeat(void)
 	checkpoint = GetRedoRecPtr();
 	if (checkpoint == written_for || !LWLockConditionalAcquire(AutoFileLock, LW_EXCLUSIVE))
 		return;
-	text = read_file();
+	text = ha_ledger_read();
 	if (text[0] == '\0' || write_record(text))
 		written_for = checkpoint;
 	LWLockRelease(AutoFileLock);

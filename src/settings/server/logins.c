@@ -347,6 +347,24 @@ is_enough(UserAuth there, UserAuth here)
 	return here == there || here == uaTrust || (has_password && (here == uaMD5 || here == uaPassword));
 }
 
+bool
+ha_logins_read_rules(void)
+{
+	return has_rules && read_rules();
+}
+
+UserAuth
+ha_logins_method(HaSeenLogin *login)
+{
+	return method_for(login);
+}
+
+bool
+ha_logins_is_enough(UserAuth before, UserAuth after)
+{
+	return is_enough(before, after);
+}
+
 /* "*" and names count as one; an address that PostgreSQL has skipped with a warning does not. */
 static bool
 has_side_door(void)

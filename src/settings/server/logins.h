@@ -16,10 +16,18 @@
 #include "runtime/server/compat.h"
 
 #include "libpq/libpq-be.h"
+#include "settings/server/seen_logins.h"
 
 /* These functions give the values of pg_haops.shown_logins and pg_haops.shown_refusal. */
 extern const char *ha_logins_admitted(void);
 extern const char *ha_logins_refusal(void);
+
+/* A member's session loads pg_hba.conf with the first function, and asks it for a login's method with the second. */
+extern bool ha_logins_read_rules(void);
+extern UserAuth ha_logins_method(HaSeenLogin *login);
+
+/* This is true if a client that has logged in by one method can also log in by the other. */
+extern bool ha_logins_is_enough(UserAuth before, UserAuth after);
 
 /* Is it one by which the roles of pg_haops log in? With their secrets, md5 means SCRAM. */
 static inline bool

@@ -191,6 +191,8 @@ what_it_is(const HaSnapshot *snapshot, const HaHealthQuery *query, int64_t limit
 		return is;
 	if (query->replication_state != NULL && !(streams && strcmp(query->replication_state, "streaming") == 0))
 		return is;
+	if (has_tag(query->tags, HA_HEALTH_NO_LOAD_BALANCE, "true"))
+		return is | (streams ? STREAMS : 0);
 	return is | (streams ? STREAMS : 0) |
 		(streams && rule->sync && rule->k > 0 && ha_set_has(rule->sync_set, status->id) ? QUORUM : ASYNC);
 }

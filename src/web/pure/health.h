@@ -8,6 +8,9 @@
 
 #include "web/pure/snapshot.h"
 
+/* With this tag set to true, a standby says no to the checks for readers, as under Patroni. */
+#define HA_HEALTH_NO_LOAD_BALANCE "noloadbalance"
+
 typedef enum HaHealth
 {
 	HA_HEALTH_UNKNOWN_PATH,

@@ -57,7 +57,8 @@ ha_web_define(void)
 	DefineCustomStringVariable("pg_haops.web_parts", "What is served at pg_haops.web_address.", NULL, &parts,
 							   HA_WEB_PARTS_DEFAULT, PGC_SIGHUP, flags, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_tags", "Tags by which health checks can select this server.",
-							   "A list of NAME=VALUE.", &tags, "", PGC_SIGHUP, flags, check_tags, NULL, NULL);
+							   "A list of NAME=VALUE. With noloadbalance=true, a standby gets no readers.", &tags, "",
+							   PGC_SIGHUP, flags, check_tags, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_cert_file", "Certificate for TLS at pg_haops.web_address.",
 							   "Empty: no TLS.", &cert_file, "", PGC_SIGHUP, flags, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_key_file", "Private key for pg_haops.web_cert_file.",

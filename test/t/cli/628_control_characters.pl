@@ -35,7 +35,11 @@ sql_there('CREATE TABLE ' . quoted($table) . ' TABLESPACE apart AS SELECT genera
 	('CREATE INDEX ON ' . quoted($table) . ' (id)') x 2, 'CREATE UNLOGGED TABLE scratch (id int)');
 
 subtest 'install-extension' => sub {
-	like(command('install-extension'), qr/^0\|database a\?shop's\??"db": installed$/m, 'the name is one line');
+	$cluster->sql('n1', "CREATE DATABASE legacy ENCODING EUC_CN LOCALE 'C' TEMPLATE template0");
+	my $said = command('install-extension');
+
+	like($said, qr/^0\|database a\?shop's\??"db": installed$/m, 'the name is one line');
+	like($said, qr/database legacy: skipped, because its encoding/, 'a database in EUC_CN is no failure');
 	is(sql_there("SELECT count(*) FROM pg_extension WHERE extname = 'pg_haops'"), 1, 'the extension is there');
 };
 

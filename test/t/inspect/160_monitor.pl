@@ -44,6 +44,17 @@ $server->until_true(sub { run_of('postgres', 'settings') eq 'done' }, 'it is tak
 like($server->log_of('n1'), qr/WARNING:  pg_haops: the monitor could not take its sample of settings/,
 	'the log has it once');
 
+# A sample that meets DROP EXTENSION has not failed.
+sql('CREATE DATABASE leaving');
+my $dropper = $server->session('n1', dbname => 'leaving');
+$dropper->do('CREATE EXTENSION pg_haops');
+$server->until_true(sub { run_of('leaving', 'settings') eq 'done' }, 'its extension is used');
+$dropper->do('BEGIN; DROP EXTENSION pg_haops');
+is($server->until_true(sub { run_of('leaving', 'settings') =~ s/^done$//r }, 'a sample meets the DROP'), 'no extension',
+	'a sample that meets DROP EXTENSION has not failed');
+$dropper->do('COMMIT');
+$dropper->close;
+
 # A database can go although it is looked at, and may come back.
 sql('DROP DATABASE without');
 $server->until_true(sub { sql("SELECT count(*) FROM haops.monitor WHERE database = 'without'") eq '0' },

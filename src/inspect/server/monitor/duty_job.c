@@ -76,12 +76,46 @@ carry_out(HaDuty duty)
 	return installed || hands_over ? HA_DUTY_DONE : HA_DUTY_ABSENT;
 }
 
+/* The result is NULL without the extension. */
+static const char *
+extension_oid(void)
+{
+	return ha_monitor_query("SELECT oid FROM pg_catalog.pg_extension WHERE extname = 'pg_haops'", 0, NULL, LIMIT_MS);
+}
+
+/* A sample that has met DROP EXTENSION is no failure. The lock is looked for first, since it outlasts the commit. */
+static bool
+was_dropped(const char *oid)
+{
+	MemoryContext before = CurrentMemoryContext;
+	volatile bool dropped = false;
+
+	PG_TRY();
+	{
+		const char *now = NULL;
+
+		if (ha_monitor_query("SELECT 1 FROM pg_catalog.pg_locks WHERE mode = 'AccessExclusiveLock'"
+							 " AND classid = 'pg_catalog.pg_extension'::pg_catalog.regclass"
+							 " AND objid::pg_catalog.text = $1",
+							 1, &oid, LIMIT_MS) == NULL)
+			now = extension_oid();
+		dropped = now == NULL || strcmp(now, oid) != 0;
+	}
+	PG_CATCH();
+	{
+		(void) ha_job_catch_error(before);
+	}
+	PG_END_TRY();
+	return dropped;
+}
+
 /* The duty's report, whatever became of it. */
 static void
 run(HaDuty duty, HaDutyRun *report)
 {
 	MemoryContext before = CurrentMemoryContext;
 	HaUs began_us = ha_clock_now().mono_us;
+	const char *volatile extension = NULL;
 
 	memset(report, 0, sizeof(*report));
 	report->database = MyDatabaseId;
@@ -89,6 +123,8 @@ run(HaDuty duty, HaDutyRun *report)
 	report->began = GetCurrentTimestamp();
 	PG_TRY();
 	{
+		if (ha_jobs_shmem->job.state != HA_DATABASE_NO_EXTENSION)
+			extension = extension_oid();
 		report->outcome = carry_out(duty);
 	}
 	PG_CATCH();
@@ -97,6 +133,11 @@ run(HaDuty duty, HaDutyRun *report)
 		strlcpy(report->text, ha_job_catch_error(before), HA_DUTY_TEXT_SIZE);
 	}
 	PG_END_TRY();
+	if (report->outcome == HA_DUTY_FAILED && extension != NULL && was_dropped(extension))
+	{
+		report->outcome = HA_DUTY_ABSENT;
+		report->text[0] = '\0';
+	}
 	report->took_ms = (int32) Min((ha_clock_now().mono_us - began_us) / HA_US_PER_MS, PG_INT32_MAX);
 }
 

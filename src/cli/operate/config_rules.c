@@ -1,0 +1,238 @@
+/*
+ * config_rules.c: see config_rules.h.
+ */
+#include "cli/operate/config_rules.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/json_output.h"
+#include "common/pure/bom.h"
+#include "pgtools/member_query.h"
+#include "settings/bring.h"
+
+#define FILE_SIZE (256 * 1024)
+#define WORDS_SIZE 2048
+
+/* ---- The user's text ---- */
+
+static bool
+check_rules(HaAuthFileKind kind, const char *rules, HaFault *fault)
+{
+	int count = 0;
+
+	for (HaSpan line; ha_conf_next(&rules, &line);)
+	{
+		size_t length = strcspn(line.at, "#\n");
+
+		count += ha_auth_rules_is_rule(line);
+		if (kind == HA_AUTH_HBA &&
+			(memmem(line.at, length, HA_LOGIN_ROLE, strlen(HA_LOGIN_ROLE)) != NULL ||
+			 memmem(line.at, length, HA_LOGIN_BACKUP, strlen(HA_LOGIN_BACKUP)) != NULL))
+			return ha_fault(fault, "remove that rule; pg_haops keeps the members' rules at the top of each file",
+							"a rule names a role of pg_haops, and could lock out members");
+	}
+	return count > 0 || kind != HA_AUTH_HBA || ha_fault(fault, NULL, "the file has no rule, so no client could log in");
+}
+
+static bool
+take_text(HaAuthFileKind kind, const char *text, size_t length, char changes[HA_LEDGER_SIZE], HaFault *fault)
+{
+	static char rules[FILE_SIZE + 2];
+
+	if (ha_bom_is_utf16(text, length))
+		return ha_fault(fault, "save it as UTF-8", "the file is in UTF-16");
+	if (length < FILE_SIZE && strlen(text) != length)
+		return ha_fault(fault, NULL, "the file is not a text file");
+	if (length < FILE_SIZE)
+		ha_auth_rules_extract(text + ha_bom_length(text, length), true, rules);
+	if (length >= FILE_SIZE || !ha_auth_rules_add(kind, ha_auth_rules_skip_introduction(rules), changes))
+		return ha_fault(fault, "remove comments, or join rules by groups of roles and wider networks",
+						"the rules are longer than %d bytes, where a byte outside ASCII counts as four",
+						HA_AUTH_RULES_SIZE);
+	return check_rules(kind, rules, fault);
+}
+
+bool
+ha_config_rules_read(HaAuthFileKind kind, const char *path, char changes[HA_LEDGER_SIZE], HaFault *fault)
+{
+	static char text[FILE_SIZE + 1];
+	FILE *stream = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+	size_t length = stream != NULL ? fread(text, 1, FILE_SIZE, stream) : 0;
+	bool ok = (stream != NULL && !ferror(stream)) ||
+		ha_fault(fault, NULL, "could not read \"%s\": %s", path, strerror(errno));
+
+	if (stream != NULL && stream != stdin)
+		(void) fclose(stream);
+	text[length] = '\0';
+	return ok && take_text(kind, text, length, changes, fault);
+}
+
+/* ---- The nodes' files ---- */
+
+/* The caller frees the result. */
+static char *
+read_from(const HaChange *change, const HaMember *member, HaAuthFileKind kind, bool with_shared, HaFault *fault)
+{
+	PGresult *result = ha_pgconn_query(ha_member_target(&change->reach->contact.key, member),
+									   HA_SQL("SELECT pg_read_binary_file(current_setting($1), 0, 4194304, true)",
+											  kind == HA_AUTH_HBA ? "hba_file" : "ident_file"),
+									   fault);
+	size_t length = 0;
+	unsigned char *bytes = PQunescapeBytea((const unsigned char *) ha_pgconn_text(result, 0, 0), &length);
+	char *file = result != NULL && bytes != NULL ? strndup((char *) bytes, length) : NULL;
+	char *copy = file != NULL ? malloc(length + 2) : NULL;
+
+	if (copy != NULL)
+		ha_auth_rules_extract(file, with_shared, copy);
+	else if (result != NULL)
+		ha_fault(fault, NULL, "out of memory");
+	free(file);
+	PQfreemem(bytes);
+	PQclear(result);
+	return copy;
+}
+
+static bool
+is_shared(const HaChange *change, HaAuthFileKind kind)
+{
+	HaSpan line = ha_auth_rules_find(kind, change->ledger);
+
+	return ha_ledger_name(line).length < line.length;
+}
+
+/* Until rules are shared, the leader's file stands for them. The caller frees the result. */
+static char *
+present_rules(const HaChange *change, HaAuthFileKind kind, HaFault *fault)
+{
+	static char rules[HA_AUTH_RULES_SIZE];
+	char *text;
+
+	if (ha_auth_rules_decode(ha_auth_rules_find(kind, change->ledger), rules))
+		return strdup(rules);
+	text = read_from(change, ha_config_member(&change->leader->config, change->leader->id), kind, true, fault);
+	if (text != NULL)
+		memmove(text, ha_auth_rules_skip_introduction(text), strlen(ha_auth_rules_skip_introduction(text)) + 1);
+	return text;
+}
+
+/* ---- show ---- */
+
+/* A comment may hold an old password, so it is masked too. */
+static json_t *
+masked_lines(const char *text, bool with_comments)
+{
+	json_t *lines = json_array();
+
+	for (HaSpan line; ha_conf_next(&text, &line);)
+	{
+		char words[WORDS_SIZE];
+
+		ha_bring_words(line.at, line.length, words, sizeof(words));
+		if (with_comments || ha_auth_rules_is_rule(line))
+			json_array_append_new(lines, ha_json_output_text(words));
+	}
+	return lines;
+}
+
+/* A node that does not answer has null. */
+static json_t *
+local_rules(const HaChange *change, HaAuthFileKind kind)
+{
+	const HaConfig *config = &change->leader->config;
+	json_t *nodes = json_pack("{}");
+
+	for (const HaMember *member = config->member; member < config->member + config->member_count; member++)
+	{
+		char *text;
+
+		if ((member->flags & HA_MEMBER_DATA) == 0)
+			continue;
+		text = read_from(change, member, kind, false, &(HaFault){0});
+		json_object_set_new(nodes, member->name, text != NULL ? masked_lines(text, false) : json_null());
+		free(text);
+	}
+	return nodes;
+}
+
+static void
+tell_local_rules(const HaChange *change, HaAuthFileKind kind)
+{
+	json_t *nodes = local_rules(change, kind);
+	const char *name;
+	json_t *lines;
+
+	json_object_foreach(nodes, name, lines)
+	{
+		if (json_is_null(lines))
+			ha_command_say("%s does not answer, so its local rules are not known", name);
+		for (size_t i = 0; i < json_array_size(lines); i++)
+			ha_command_say("%s also has the local rule: %s", name, json_string_value(json_array_get(lines, i)));
+	}
+	json_decref(nodes);
+}
+
+/* Output to a file is whole, so that it can be changed and given to `set`. */
+bool
+ha_config_rules_show(const HaChange *change, HaAuthFileKind kind, bool as_json, HaFault *fault)
+{
+	char *rules = present_rules(change, kind, fault);
+	json_t *lines;
+
+	if (rules == NULL)
+		return false;
+	lines = masked_lines(rules, !as_json);
+	if (as_json)
+		ha_json_output_print(json_pack("{sbsOso}", "shared", is_shared(change, kind), "rules", lines, "local",
+									   local_rules(change, kind)));
+	else if (!isatty(STDOUT_FILENO))
+		fputs(rules, stdout);
+	for (size_t i = 0; !as_json && isatty(STDOUT_FILENO) && i < json_array_size(lines); i++)
+		puts(json_string_value(json_array_get(lines, i)));
+	json_decref(lines);
+	free(rules);
+	fflush(stdout);
+	if (!as_json && is_shared(change, kind))
+		tell_local_rules(change, kind);
+	else if (!as_json)
+		ha_command_say("these are the leader's rules; each node has its own until the first edit or set");
+	return true;
+}
+
+/* ---- set and edit ---- */
+
+bool
+ha_config_rules_set(HaChange *change, HaAuthFileKind kind, const char *changes, HaFault *fault)
+{
+	bool was_shared = is_shared(change, kind);
+
+	if (!ha_change_apply(change, changes, fault))
+		return false;
+	if (!was_shared)
+		printf("Each node's earlier rules stay in its %s as comments, and undo brings them back.\n"
+			   "A rule that you add above the cluster's rules applies to that node alone.\n",
+			   ha_auth_rules_name(kind));
+	return true;
+}
+
+bool
+ha_config_rules_edit(HaChange *change, HaAuthFileKind kind, HaFault *fault)
+{
+	static char changes[HA_LEDGER_SIZE];
+	char *before = present_rules(change, kind, fault);
+	HaEditor editor = {0};
+	bool ok = before != NULL && ha_editor_run(&editor, before, fault);
+
+	/* Leaving the editor without saving must not replace every node's file. */
+	if (ok && strcmp(editor.text, before) == 0)
+		puts("the text is unchanged, so nothing was changed");
+	else if (ok)
+		ok = take_text(kind, editor.text, editor.length, changes, fault) &&
+			ha_config_rules_set(change, kind, changes, fault);
+	ha_editor_end(&editor, ok);
+	free(before);
+	return ok;
+}

@@ -1,0 +1,114 @@
+/*
+ * program.c: see program.h.
+ */
+#include "cli/service/program.h"
+
+#include <errno.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cli/machine.h"
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/process.h"
+
+#define USERADD_US (60 * HA_SECOND_US)
+#define SETTLE_US HA_SECOND_US
+
+void
+ha_program_choose_user(HaUnit *unit, const char *directory, const char *usual_user)
+{
+	struct stat about;
+	const struct passwd *owner = stat(directory, &about) == 0 && about.st_uid != 0 ? getpwuid(about.st_uid) : NULL;
+
+	unit->directory = ha_machine_absolute(directory);
+	snprintf(unit->user, sizeof(unit->user), "%s", owner != NULL ? owner->pw_name : usual_user);
+}
+
+static const struct passwd *
+make_account(const char *user, HaFault *fault)
+{
+	const char *const argv[] = {"/usr/sbin/useradd", "--system", "--user-group", "--no-create-home", user, NULL};
+	char why[HA_PROCESS_TAIL_SIZE + 64];
+	HaProcessEnd end = {0};
+
+	if (getpwnam(user) == NULL && ha_process_run(&(HaProcessJob){.argv = argv, .limit_us = USERADD_US}, &end))
+		ha_command_say("created the system account %s", user);
+	if (getpwnam(user) != NULL)
+		return getpwnam(user);
+	ha_process_end_text(&end, why, sizeof(why));
+	ha_fault(fault, "create that account, and run this again", "could not create the account %s: useradd %s", user,
+			 why);
+	return NULL;
+}
+
+/* An empty directory of root's, such as a new mount point, is handed over too. */
+bool
+ha_program_make_directory(const HaUnit *unit, const char *directory, HaFault *fault)
+{
+	const struct passwd *account = make_account(unit->user, fault);
+	HaPath parent = ha_path("%s", directory);
+	struct stat about;
+	mode_t mask;
+	bool ok;
+
+	if (account == NULL)
+		return false;
+	if (lstat(directory, &about) == 0 && !(S_ISDIR(about.st_mode) && about.st_uid == 0 && ha_files_is_empty(directory)))
+		return true;
+	*strrchr(parent.text, '/') = '\0';
+	mask = umask(022);
+	ok = (parent.text[0] == '\0' || ha_files_make_directory(parent.text, 0755)) &&
+		(mkdir(directory, 0700) == 0 || errno == EEXIST) && lchown(directory, account->pw_uid, account->pw_gid) == 0;
+	umask(mask);
+	return ok || ha_fault(fault, NULL, "could not create \"%s\": %s", directory, strerror(errno));
+}
+
+static bool
+can_run_program(const HaUnit *unit, HaFault *fault)
+{
+	HaPath program;
+
+	return (realpath("/proc/self/exe", program.text) != NULL && access(program.text, X_OK) == 0) ||
+		ha_fault(fault, "run make install, and use the installed program",
+				 "the account %s cannot run this program where it lies", unit->user);
+}
+
+HaExit
+ha_program_install(const HaCommand *command, const HaUnit *unit, bool (*prepare)(HaFault *fault))
+{
+	HaFault fault = {.text = ""};
+	int status = 0;
+	pid_t child;
+
+	fflush(NULL);
+	child = fork();
+	if (child == 0)
+		exit(ha_machine_become(getpwnam(unit->user), &fault) && can_run_program(unit, &fault) && prepare(&fault) ?
+				 HA_EXIT_OK :
+				 ha_command_fail(command, &fault));
+	if (child < 0)
+	{
+		ha_fault(&fault, NULL, "could not start a process: %s", strerror(errno));
+		return ha_command_fail(command, &fault);
+	}
+	if (waitpid(child, &status, 0) != child || status != 0)
+		return HA_EXIT_FAILED;
+	if (!ha_unit_install(unit, &fault) || !ha_unit_control(unit, "restart", &fault))
+		return ha_command_fail(command, &fault);
+
+	/* systemctl returns before the program has opened its port or its files. */
+	(void) ha_process_pause(SETTLE_US);
+	if (!ha_unit_control(unit, "is-active", &fault))
+	{
+		ha_fault(&fault, ha_path("see journalctl -u %s", unit->name).text, "%s was started, but has ended", unit->name);
+		return ha_command_fail(command, &fault);
+	}
+	ha_command_say("%s runs now, and starts at boot; journalctl -u %s shows its log", unit->name, unit->name);
+	return HA_EXIT_OK;
+}

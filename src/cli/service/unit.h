@@ -1,0 +1,55 @@
+/*
+ * unit.h: finds, writes and removes the systemd unit of a node, a witness or a backup server.
+ *
+ * A server that already has a unit keeps it, and gets a drop-in. Every file written here names the directory that it
+ * serves in its first line; files without that line are never changed or removed. Only root can change anything.
+ */
+#ifndef HA_CLI_SERVICE_UNIT_H
+#define HA_CLI_SERVICE_UNIT_H
+
+#include "common/fault.h"
+#include "common/path.h"
+
+#define HA_UNIT_NAME_SIZE 256
+#define HA_UNIT_TEXT_SIZE 32768
+
+typedef struct HaUnit
+{
+	HaPath directory;			  /* This is the absolute path of the data, state or repository. */
+	char user[HA_UNIT_NAME_SIZE]; /* A unit of our own runs as this account. */
+	char name[HA_UNIT_NAME_SIZE]; /* The name is empty while there is no unit. */
+	HaPath file;				  /* The path is empty if a package has installed all that is needed. */
+	char text[HA_UNIT_TEXT_SIZE];
+} HaUnit;
+
+/* This function fails unless the caller is root and systemd answers. */
+extern bool ha_unit_check_manager(HaFault *fault);
+
+/* This function fills in the name of the unit that starts the server in unit->directory. `config` may be NULL. */
+extern void ha_unit_find_server(HaUnit *unit, const char *config);
+
+/* This function fills in the name and the file, if a file of ours serves unit->directory. */
+extern bool ha_unit_find_own(HaUnit *unit);
+
+/* This function returns the directory of the only node or witness that has a file of ours, or else an empty path. */
+extern HaPath ha_unit_only_member(void);
+
+/*
+ * These functions fill in the rest, and change nothing. A server without a unit writes its log to `log`, or to the
+ * journal if that is empty. `arguments` are those of this program, and end with NULL.
+ */
+extern bool
+ha_unit_describe_server(HaUnit *unit, const char *programs, const char *config, const char *log, HaFault *fault);
+extern bool ha_unit_describe_witness(HaUnit *unit, const char *const *arguments, HaFault *fault);
+extern bool ha_unit_describe_backup_server(HaUnit *unit, const char *const *arguments, HaFault *fault);
+
+/* This function writes the file and enables the unit. */
+extern bool ha_unit_install(const HaUnit *unit, HaFault *fault);
+
+/* `verb` is that of systemctl. */
+extern bool ha_unit_control(const HaUnit *unit, const char *verb, HaFault *fault);
+
+/* This function removes a drop-in. A unit of our own is also stopped and disabled. */
+extern bool ha_unit_remove(const HaUnit *unit, HaFault *fault);
+
+#endif

@@ -1,0 +1,210 @@
+/*
+ * unit_text.c: of unit.h, what the units and drop-ins say.
+ */
+#include <fnmatch.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/service/unit.h"
+#include "cli/service/unit_files.h"
+#include "common/files.h"
+#include "member/witness.h"
+
+#define DEBIAN_DROP_IN "postgresql@.service.d/" HA_UNIT_DROP_IN
+
+/* The packages install these two files, and the program writes the same text where there is no package. */
+#define EMBED(symbol, file) \
+	__asm__(".pushsection .rodata\n.globl " #symbol "\n.hidden " #symbol "\n" #symbol ": .incbin \"" file \
+			"\"\n.byte 0\n.popsection"); \
+	extern const char symbol[]
+
+EMBED(ha_unit_debian_text, "packaging/systemd/pg_haops.conf");
+EMBED(ha_unit_pgdg_text, "packaging/systemd/pg_haops-pgdg.conf");
+
+static const char ordering[] = "After=network-online.target\nWants=network-online.target\nStartLimitIntervalSec=0\n";
+static const char restarting[] = "Restart=on-failure\nRestartSec=100ms\nLimitCORE=0\n";
+static const char at_boot[] = "\n[Install]\nWantedBy=multi-user.target\n";
+
+static void __attribute__((format(printf, 2, 3))) add(HaUnit *unit, const char *format, ...)
+{
+	size_t used = strlen(unit->text);
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(unit->text + used, sizeof(unit->text) - used, format, args);
+	va_end(args);
+}
+
+/* Whatever the word contains, it stays one word on one line. Only in a command does systemd expand a dollar sign. */
+static void
+add_quoted(HaUnit *unit, const char *word, bool in_command)
+{
+	add(unit, "\"");
+	for (const char *c = word; *c != '\0'; c++)
+	{
+		if ((unsigned char) *c < ' ')
+			add(unit, "\\x%02x", (unsigned char) *c);
+		else if (*c == '"' || *c == '\\')
+			add(unit, "\\%c", *c);
+		else
+			add(unit, *c == '%' || (*c == '$' && in_command) ? "%c%c" : "%c", *c, *c);
+	}
+	add(unit, "\"");
+}
+
+static void
+add_command(HaUnit *unit, const char *program, const char *const *arguments)
+{
+	add(unit, "ExecStart=");
+	add_quoted(unit, program, true);
+	for (; *arguments != NULL; arguments++)
+	{
+		add(unit, " ");
+		add_quoted(unit, *arguments, true);
+	}
+	add(unit, "\n");
+}
+
+/* A file that somebody else has written, or that serves another directory, is never replaced. */
+static bool
+begin(HaUnit *unit, HaPath file, HaFault *fault)
+{
+	HaPath served = ha_unit_directory_of(file.text);
+
+	if (strpbrk(unit->directory.text, "\n\r\\") != NULL)
+		return ha_fault(fault, NULL, "a service cannot use a directory with a line end or a backslash in its path");
+	if (served.text[0] != '\0' && strcmp(served.text, unit->directory.text) != 0)
+		return ha_fault(fault, ha_path("pg_haops service --remove -D %.400s removes it", served.text).text,
+						"the unit %s already exists, and serves \"%s\"", unit->name, served.text);
+	if (served.text[0] == '\0' && ha_files_exists(file.text))
+		return ha_fault(fault, "remove that file, or leave out --service and use that unit",
+						"\"%s\" already exists, and pg_haops has not written it", file.text);
+	unit->file = file;
+	unit->text[0] = '\0';
+	add(unit, HA_UNIT_MARK "%s\n# Make your own changes with: systemctl edit %s\n\n", unit->directory.text, unit->name);
+	return true;
+}
+
+static bool
+begin_own(HaUnit *unit, const char *description, HaFault *fault)
+{
+	if (!begin(unit, ha_path(HA_UNIT_FOLDER "/%s", unit->name), fault))
+		return false;
+	add(unit, "[Unit]\nDescription=%s\n%sRequiresMountsFor=", description, ordering);
+	add_quoted(unit, unit->directory.text, false);
+	add(unit, "\n\n[Service]\nUser=%s\n%s", unit->user, restarting);
+	return true;
+}
+
+static bool
+end(const HaUnit *unit, HaFault *fault)
+{
+	return strlen(unit->text) + 1 < sizeof(unit->text) || ha_fault(fault, NULL, "the service's command is too long");
+}
+
+static bool
+is_packaged(const char *name)
+{
+	return ha_files_exists(ha_path("/lib/systemd/system/%s", name).text) ||
+		ha_files_exists(ha_path("/usr/lib/systemd/system/%s", name).text);
+}
+
+/* A drop-in of that name which a package or the administrator has installed already does the job. */
+static bool
+describe_drop_in(HaUnit *unit, HaFault *fault)
+{
+	HaPath name = ha_path("%s.d/" HA_UNIT_DROP_IN, unit->name);
+	HaPath file = ha_path(HA_UNIT_FOLDER "/%s", name.text);
+	bool is_debians = fnmatch("postgresql@*", unit->name, 0) == 0;
+
+	unit->file = (HaPath){""};
+	if (is_packaged(name.text) || (ha_files_exists(file.text) && ha_unit_directory_of(file.text).text[0] == '\0') ||
+		(is_debians && (is_packaged(DEBIAN_DROP_IN) || ha_files_exists(HA_UNIT_FOLDER "/" DEBIAN_DROP_IN))))
+		return true;
+	if (!begin(unit, file, fault))
+		return false;
+	if (is_debians || (fnmatch("postgresql-[0-9][0-9].service", unit->name, 0) == 0 && is_packaged(unit->name)))
+		add(unit, "%s", strstr(is_debians ? ha_unit_debian_text : ha_unit_pgdg_text, "[Unit]"));
+	else
+		add(unit, "[Unit]\n%s\n[Service]\n%s%s", ordering, restarting, at_boot);
+	return end(unit, fault);
+}
+
+/*
+ * The unit needs no PostgreSQL that was built for systemd: a member that rejoins stays the main process. The shell
+ * opens the log, because systemd would open it as root, in a directory of the server's owner.
+ */
+bool
+ha_unit_describe_server(HaUnit *unit, const char *programs, const char *config, const char *log, HaFault *fault)
+{
+	HaPath postgres = ha_path("%s/postgres", programs);
+
+	if (unit->name[0] != '\0' && fnmatch("pg_haops-node*.service", unit->name, 0) != 0)
+		return describe_drop_in(unit, fault);
+	if (programs[0] != '/' || config[0] != '/')
+		return ha_fault(fault, NULL, "a service needs the absolute paths of the programs and the configuration");
+	for (int number = 1; unit->name[0] == '\0'; number++)
+	{
+		HaPath name = number == 1 ? ha_path("pg_haops-node.service") : ha_path("pg_haops-node%d.service", number);
+
+		if (!ha_files_exists(ha_path(HA_UNIT_FOLDER "/%s", name.text).text))
+			snprintf(unit->name, sizeof(unit->name), "%.64s", name.text);
+	}
+	if (!begin_own(unit, "PostgreSQL, a member of a pg_haops cluster", fault))
+		return false;
+	if (log[0] == '\0')
+		add_command(unit, postgres.text, (const char *const[]){"-D", config, NULL});
+	else
+		add_command(unit, "/bin/sh",
+					(const char *const[]){"-c", "umask 077; exec \"$0\" -D \"$1\" >>\"$2\" 2>&1", postgres.text, config,
+										  log, NULL});
+	add(unit, "Environment=");
+	add_quoted(unit, ha_path("PATH=%s:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", programs).text,
+			   false);
+	add(unit,
+		"\nExecReload=/bin/kill -HUP $MAINPID\nKillMode=mixed\nKillSignal=SIGINT\nTimeoutStopSec=infinity\n"
+		"OOMScoreAdjust=-900\nEnvironment=PG_OOM_ADJUST_FILE=/proc/self/oom_score_adj PG_OOM_ADJUST_VALUE=0\n%s",
+		at_boot);
+	return end(unit, fault);
+}
+
+static bool
+describe_program(HaUnit *unit, const char *description, const char *const *arguments, HaFault *fault)
+{
+	HaPath program;
+
+	if (realpath("/proc/self/exe", program.text) == NULL)
+		return ha_fault(fault, NULL, "the path of this program is not known");
+	if (!begin_own(unit, description, fault))
+		return false;
+	add_command(unit, program.text, arguments);
+	return true;
+}
+
+bool
+ha_unit_describe_witness(HaUnit *unit, const char *const *arguments, HaFault *fault)
+{
+	bool is_usual = strcmp(unit->directory.text, HA_WITNESS_STATE) == 0 && arguments[3] == NULL;
+
+	snprintf(unit->name, sizeof(unit->name), HA_UNIT_WITNESS);
+	if (is_usual && is_packaged(unit->name) && !ha_files_exists(HA_UNIT_FOLDER "/" HA_UNIT_WITNESS))
+		return true;
+	if (!describe_program(unit, "Witness of a pg_haops cluster", arguments, fault))
+		return false;
+	add(unit, "NoNewPrivileges=yes\nProtectSystem=strict\nReadWritePaths=");
+	add_quoted(unit, unit->directory.text, false);
+	add(unit, "\n%s", at_boot);
+	return end(unit, fault);
+}
+
+bool
+ha_unit_describe_backup_server(HaUnit *unit, const char *const *arguments, HaFault *fault)
+{
+	snprintf(unit->name, sizeof(unit->name), HA_UNIT_BACKUP);
+	if (!describe_program(unit, "Backup server of a pg_haops cluster", arguments, fault))
+		return false;
+	add(unit, "KillMode=mixed\nRestart=always\nRestartSec=2\n%s", at_boot);
+	return end(unit, fault);
+}

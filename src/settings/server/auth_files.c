@@ -1,0 +1,182 @@
+/*
+ * auth_files.c: see auth_files.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "settings/server/auth_files.h"
+
+#include <signal.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "common/files.h"
+#include "pgtools/pure/auth_rules.h"
+#include "settings/bring.h"
+#include "settings/server/ledger_record.h"
+#include "settings/server/lockouts.h"
+#include "utils/guc.h"
+
+#define FILE_BYTES_MAX ((size_t) 4 * 1024 * 1024)
+#define AGAIN_US (10 * HA_SECOND_US)
+
+typedef struct Update
+{
+	HaAuthFileKind kind;
+	const char *path;
+	char *merged;		 /* This is NULL if the file needs no change. */
+	const char *problem; /* This is NULL if there is none. */
+} Update;
+
+static Update
+plan_update(HaAuthFileKind kind, const char *ledger)
+{
+	Update update = {kind, kind == HA_AUTH_HBA ? HbaFileName : IdentFileName};
+	HaSpan line = ha_auth_rules_find(kind, ledger);
+	char *rules = palloc(HA_AUTH_RULES_SIZE);
+	const char *file;
+	char *read;
+
+	if (line.length == 0)
+		return update;
+	read = ha_files_read(update.path, FILE_BYTES_MAX, NULL);
+	if (read == NULL && (errno != ENOENT || kind == HA_AUTH_HBA))
+		update.problem = psprintf("could not read \"%s\": %m", update.path);
+	file = pstrdup(read != NULL ? read : "");
+	free(read);
+	if (update.problem != NULL)
+		return update;
+	update.merged = palloc(ha_auth_rules_merged_size(file));
+	if (!ha_auth_rules_merge(file, ha_auth_rules_decode(line, rules) ? rules : NULL, update.merged))
+		update.problem = psprintf("the marks of pg_haops in \"%s\" are damaged", update.path);
+	if (update.problem != NULL || strcmp(update.merged, file) == 0)
+		update.merged = NULL;
+	return update;
+}
+
+/* The copy lies beside the file, where relative names of other files mean the same. */
+static char *
+trial_path(const Update *update)
+{
+	return psprintf("%s.trial%d", update->path, MyProcPid);
+}
+
+static const char *
+find_invalid_rule(HaAuthFileKind kind, const char *path)
+{
+	const char *problem = NULL;
+	HaAuthFile file = {0};
+
+	if (!ha_auth_file_read(path, &file))
+		return psprintf("could not read \"%s\": %m", path);
+	for (int i = 0; problem == NULL && i < list_length(file.lines); i++)
+	{
+		TokenizedAuthLine *line = list_nth(file.lines, i);
+		char words[200];
+
+		if (line->err_msg == NULL &&
+			(kind == HA_AUTH_HBA ? parse_hba_line(line, DEBUG3) != NULL : parse_ident_line(line, DEBUG3) != NULL))
+			continue;
+		ha_bring_words(line->raw_line, (int) strlen(line->raw_line), words, sizeof(words));
+		problem = psprintf("the rule \"%s\" of %s is invalid: %s", words, ha_auth_rules_name(kind),
+						   line->err_msg != NULL ? line->err_msg : "PostgreSQL cannot read it");
+	}
+	ha_auth_file_free(&file);
+	return problem;
+}
+
+/* The caller removes the copy. */
+static const char *
+write_trial(const Update *update, const char *trial)
+{
+	if (!ha_files_write(trial, update->merged, strlen(update->merged), 0600))
+		return psprintf("could not write a file beside \"%s\": %m", update->path);
+	return find_invalid_rule(update->kind, trial);
+}
+
+void
+ha_auth_files_try(const char *ledger)
+{
+	volatile bool differ = false;
+
+	ha_ledger_hide_statement();
+	SetConfigOption(HA_LEDGER_LOCKED_OUT, "", PGC_USERSET, PGC_S_SESSION);
+	for (HaAuthFileKind kind = 0; kind < HA_AUTH_FILE_KINDS; kind++)
+	{
+		Update update = plan_update(kind, ledger);
+		char *trial = trial_path(&update);
+
+		differ |= update.merged != NULL;
+		PG_TRY();
+		{
+			const char *problem = update.merged != NULL ? write_trial(&update, trial) : update.problem;
+
+			if (problem != NULL)
+				ereport(ERROR, errcode(ERRCODE_CONFIG_FILE_ERROR), errmsg("%s", problem));
+			if (update.merged != NULL && kind == HA_AUTH_HBA)
+				SetConfigOption(HA_LEDGER_LOCKED_OUT, ha_lockouts_find(trial), PGC_USERSET, PGC_S_SESSION);
+		}
+		PG_FINALLY();
+		{
+			unlink(trial);
+		}
+		PG_END_TRY();
+	}
+	SetConfigOption(HA_LEDGER_RULES_DIFFER, differ ? "on" : "off", PGC_USERSET, PGC_S_SESSION);
+}
+
+/* An LDAP or RADIUS rule can hold a password. */
+static void
+close_to_others(const Update *update)
+{
+	struct stat about;
+
+	if ((strstr(update->merged, "passwd=") != NULL || strstr(update->merged, "secrets=") != NULL) &&
+		stat(update->path, &about) == 0 && (about.st_mode & S_IRWXO) != 0)
+		(void) chmod(update->path, about.st_mode & (S_IRWXU | S_IRWXG));
+}
+
+static const char *
+apply(HaAuthFileKind kind, const char *ledger)
+{
+	Update update = plan_update(kind, ledger);
+
+	if (update.merged == NULL)
+		return update.problem;
+	update.problem = write_trial(&update, trial_path(&update));
+	unlink(trial_path(&update));
+	if (update.problem != NULL)
+		return update.problem;
+	close_to_others(&update);
+	if (!ha_files_edit(update.path, update.merged, strlen(update.merged)))
+		return psprintf("could not write \"%s\": %m", update.path);
+	kill(PostmasterPid, SIGHUP);
+	ereport(LOG,
+			errmsg("pg_haops: \"%s\" now follows version %d of the cluster's settings", update.path,
+				   ha_ledger_version(ledger)));
+	return NULL;
+}
+
+void
+ha_auth_files_look(bool reloaded)
+{
+	static HaUs retry_us = 0; /* This is 0 while nothing has failed. */
+	const char *ledger;
+
+	if (!reloaded && (retry_us == 0 || ha_clock_boot_us() < retry_us))
+		return;
+	retry_us = 0;
+	ledger = ha_ledger_read();
+	for (HaAuthFileKind kind = 0; kind < HA_AUTH_FILE_KINDS; kind++)
+	{
+		const char *problem = apply(kind, ledger);
+
+		if (problem != NULL)
+			retry_us = ha_clock_boot_us() + AGAIN_US;
+		if (problem != NULL && reloaded)
+			ereport(WARNING,
+					errmsg("pg_haops: the cluster's rules were not applied to %s: %s", ha_auth_rules_name(kind),
+						   problem),
+					errdetail("This node keeps its file, and tries again."));
+	}
+}
