@@ -388,6 +388,21 @@ ha_command_words(const HaCommand *command, const char *words[HA_COMMAND_WORDS_MA
 
 /* ---- Speaking ---- */
 
+HaPath
+ha_command_quoted(const char *word)
+{
+	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:";
+	HaPath text = {"'"};
+	size_t used = 1;
+
+	if (word[strspn(word, plain)] == '\0')
+		return ha_path("%s", word);
+	for (; *word != '\0' && used + 6 < sizeof(text.text); word++)
+		used += (size_t) snprintf(text.text + used, 5, *word == '\'' ? "'\\''" : "%c", *word);
+	text.text[used] = '\'';
+	return text;
+}
+
 /* Up to the next blank; with "pg_haops" up to the end of the clause. */
 static size_t
 word_length(const char *text)

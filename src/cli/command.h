@@ -11,6 +11,7 @@
 
 #include "rejoin/clone/clone.h"
 #include "common/fault.h"
+#include "common/path.h"
 
 /* Exit codes of every command. */
 typedef enum HaExit
@@ -71,6 +72,9 @@ extern bool ha_command_read(const HaCommand *command, int argc, char **argv, int
  * It leaves out options that can be repeated. */
 #define HA_COMMAND_WORDS_MAX 128
 extern void ha_command_words(const HaCommand *command, const char *words[HA_COMMAND_WORDS_MAX]);
+
+/* This function quotes a word, if need be, for a line that the user pastes into a shell. */
+extern HaPath ha_command_quoted(const char *word);
 
 /* main() sets the example that a command's help shows. */
 extern const char *ha_command_example;

@@ -159,13 +159,15 @@ run(int argc, char **argv)
 
 	for (size_t i = 0; i < COUNT(commands); i++)
 	{
-		if (strcmp(argv[0], commands[i].name) != 0)
+		/* Words after "service" are those of repmgr's command of that name. */
+		if (strcmp(argv[0], commands[i].name) != 0 ||
+			(commands[i].run == ha_cmd_service && argc > 1 && strcmp(suggest(argv[0], argv[1]), argv[0]) != 0))
 			continue;
 		ha_command_example = commands[i].example;
 		return commands[i].run(argc, argv);
 	}
 	meant = suggest(argv[0], argv[1]);
-	snprintf(word, sizeof(word), "%s", argv[0]);
+	snprintf(word, sizeof(word), strcmp(argv[0], "service") == 0 ? "%s %s" : "%s", argv[0], argv[1]);
 	ha_text_clean(word);
 	fprintf(stderr, "pg_haops: error: there is no command \"%s\"\n", word);
 	if (meant != NULL)

@@ -49,7 +49,7 @@ ha_member_target(const HaKey *key, const HaMember *member)
 }
 
 void
-ha_member_explain_unknown_order(const HaMember *member, HaFault *fault)
+ha_member_explain_unknown_request(const HaMember *member, HaFault *fault)
 {
 	if (ha_fault_has_sqlstate(fault, HA_SQLSTATE_UNDEFINED_OBJECT))
 		ha_fault(fault, "install this version there, and run pg_haops upgrade", "%s runs an older version of pg_haops",

@@ -143,6 +143,7 @@ extern bool ha_pgconn_verifier(const char *password, char *verifier, size_t size
 #define HA_SQLSTATE_TOO_MANY_CONNECTIONS "53300"
 #define HA_SQLSTATE_OBJECT_IN_USE "55006"
 #define HA_SQLSTATE_CANNOT_CONNECT_NOW "57P03"
+#define HA_SQLSTATE_CONFIG_FILE_ERROR "F0000"
 
 /* Begins a fault of HA_FAULT_SERVER_FULL. Copies of 1.0's rule connections_refused look for these words. */
 #define HA_PGCONN_FULL "no connection, for the server has too many clients"

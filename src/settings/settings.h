@@ -24,6 +24,7 @@ typedef struct HaSettingsWishes
 	bool no_tls;		 /* as the key says: ha_login_uses_tls() */
 	int setting_count;
 	const char *setting[HA_SETTINGS_GIVEN_MAX]; /* "name=value", checked */
+	bool moves_command_line; /* ha_settings_gather() puts the settings of the server's command line into its file. */
 } HaSettingsWishes;
 
 /* The text of a configuration file, which the caller frees; NULL when it can't be read. */

@@ -162,7 +162,8 @@ ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes
 		free(text);
 	}
 	tell_public(local, wishes, teller);
-	ha_settings_tell_last_start(local, teller);
+	if (!wishes->moves_command_line)
+		ha_settings_tell_last_start(local, teller);
 }
 
 static bool

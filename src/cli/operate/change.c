@@ -61,7 +61,8 @@ try_everywhere(const HaChange *change, const char *text, const char *changes, Ha
 		if (ha_pgconn_value(target_of(change, member), HA_SQL("SELECT 1"), NULL, 0, fault))
 			*asked |= ha_set_of(member->id);
 		else if (!has_settings)
-			ha_command_say("%s does not answer; it gets the rules when it returns", member->name);
+			ha_command_say("%s does not answer, or refuses the login; it checks the rules itself when they arrive",
+						   member->name);
 		else if (!change->force)
 			return ha_fault(fault, "with --force, that member gets the change unchecked when it returns",
 							"%s can't try the change: its PostgreSQL does not answer, or refuses the login",

@@ -23,9 +23,9 @@ static HaAuthFileKind rules_of = HA_AUTH_FILE_KINDS; /* This is the value while 
 
 static const HaOption options[] =
 	{HA_REACH_OPTIONS(reach),
-	 {"member", HA_OPTION_TEXT, &of_member, "NAME", "show, diff: only this member", 0, 0},
+	 {"member", HA_OPTION_TEXT, &of_member, "NAME", "show, diff: only this member; not for hba and ident", 0, 0},
 	 {"force", HA_OPTION_FLAG, &change.force, NULL,
-	  "apply the change even if a member does not answer,\nor a client would be locked out", 0, 0},
+	  "apply settings although a member does not answer,\nor rules although they would lock out a client", 0, 0},
 	 {"json", HA_OPTION_FLAG, &as_json, NULL, "show, diff, history: print JSON", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
@@ -41,6 +41,7 @@ static const HaCommand command = {"config",
 								  "  hba show           the rules of pg_hba.conf that all nodes share, and local ones\n"
 								  "  hba edit           changes them in your editor, if each node accepts them\n"
 								  "  hba set FILE       replaces them by those in FILE; - is standard input\n"
+								  "  hba reset          ends the sharing: each node has its own earlier rules again\n"
 								  "  hba history        the changes of these rules\n"
 								  "  hba undo [VERSION]  reverts one; by default the last\n"
 								  "  ident WHAT         does the same for pg_ident.conf",
@@ -235,10 +236,15 @@ read_rules_words(const char *verb, int count, char **word)
 	if (strcmp(verb, "set") == 0 && count == 1)
 		return ha_config_rules_read(rules_of, word[0], changes, &fault) ? HA_EXIT_OK :
 																		  ha_command_fail(&command, &fault);
+	if (strcmp(verb, "reset") == 0 && count == 0)
+	{
+		snprintf(changes, sizeof(changes), "%s\n", rules_of == HA_AUTH_HBA ? HA_LEDGER_HBA : HA_LEDGER_IDENT);
+		return HA_EXIT_OK;
+	}
 	if ((strcmp(verb, "undo") == 0 && count <= 1) ||
 		(count == 0 && (strcmp(verb, "show") == 0 || strcmp(verb, "edit") == 0 || strcmp(verb, "history") == 0)))
 		return read_words(verb, count, word);
-	return ha_command_misuse(&command, "after hba or ident, say show, edit, set FILE, history or undo");
+	return ha_command_misuse(&command, "after hba or ident, say show, edit, set FILE, reset, history or undo");
 }
 
 int

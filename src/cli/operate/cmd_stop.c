@@ -82,7 +82,7 @@ find_running(HaSet *running, HaFault *fault)
 			*running |= ha_set_of(member->id);
 		else
 		{
-			ha_member_explain_unknown_order(member, fault);
+			ha_member_explain_unknown_request(member, fault);
 			return ha_fault_prefix(fault, "no node was stopped: ");
 		}
 	}

@@ -10,36 +10,44 @@
 #include <unistd.h>
 
 #include "cli/json_output.h"
+#include "cli/operate/rules_change.h"
 #include "common/pure/bom.h"
 #include "pgtools/member_query.h"
 #include "settings/bring.h"
+#include "settings/settings.h"
 
 #define FILE_SIZE (256 * 1024)
 #define WORDS_SIZE 2048
 
 /* ---- The user's text ---- */
 
+/* The members' usual rules, as in a copy of a node's file, are left out without a word. */
 static bool
-check_rules(HaAuthFileKind kind, const char *rules, HaFault *fault)
+check_members(const char *text, HaFault *fault)
 {
-	int count = 0;
-
-	for (HaSpan line; ha_conf_next(&rules, &line);)
+	for (HaSpan line; ha_conf_next(&text, &line);)
 	{
-		size_t length = strcspn(line.at, "#\n");
-
-		count += ha_auth_rules_is_rule(line);
-		if (kind == HA_AUTH_HBA &&
-			(memmem(line.at, length, HA_LOGIN_ROLE, strlen(HA_LOGIN_ROLE)) != NULL ||
-			 memmem(line.at, length, HA_LOGIN_BACKUP, strlen(HA_LOGIN_BACKUP)) != NULL))
-			return ha_fault(fault, "remove that rule; pg_haops keeps the members' rules at the top of each file",
+		if (ha_auth_rules_names_member(line) &&
+			memmem(line.at, (size_t) line.length, HA_SETTINGS_ROLES, strlen(HA_SETTINGS_ROLES)) == NULL)
+			return ha_fault(fault, "remove that rule; each node keeps its rules for these roles at the top of its file",
 							"a rule names a role of pg_haops, and could lock out members");
 	}
-	return count > 0 || kind != HA_AUTH_HBA || ha_fault(fault, NULL, "the file has no rule, so no client could log in");
+	return true;
 }
 
 static bool
-take_text(HaAuthFileKind kind, const char *text, size_t length, char changes[HA_LEDGER_SIZE], HaFault *fault)
+has_rule(const char *rules)
+{
+	for (HaSpan line; ha_conf_next(&rules, &line);)
+	{
+		if (ha_auth_rules_is_rule(line))
+			return true;
+	}
+	return false;
+}
+
+static bool
+take_text(HaAuthFileKind kind, char *text, size_t length, char changes[HA_LEDGER_SIZE], HaFault *fault)
 {
 	static char rules[FILE_SIZE + 2];
 
@@ -47,13 +55,17 @@ take_text(HaAuthFileKind kind, const char *text, size_t length, char changes[HA_
 		return ha_fault(fault, "save it as UTF-8", "the file is in UTF-16");
 	if (length < FILE_SIZE && strlen(text) != length)
 		return ha_fault(fault, NULL, "the file is not a text file");
+	for (char *c = strchr(text, '\n') == NULL ? text : NULL; c != NULL && *c != '\0'; c++)
+		*c = *c == '\r' ? '\n' : *c;
 	if (length < FILE_SIZE)
 		ha_auth_rules_extract(text + ha_bom_length(text, length), true, rules);
 	if (length >= FILE_SIZE || !ha_auth_rules_add(kind, ha_auth_rules_skip_introduction(rules), changes))
 		return ha_fault(fault, "remove comments, or join rules by groups of roles and wider networks",
 						"the rules are longer than %d bytes, where a byte outside ASCII counts as four",
 						HA_AUTH_RULES_SIZE);
-	return check_rules(kind, rules, fault);
+	return check_members(text, fault) &&
+		(kind != HA_AUTH_HBA || has_rule(rules) ||
+		 ha_fault(fault, NULL, "the file has no rule, so no client could log in"));
 }
 
 bool
@@ -78,8 +90,8 @@ static char *
 read_from(const HaChange *change, const HaMember *member, HaAuthFileKind kind, bool with_shared, HaFault *fault)
 {
 	PGresult *result = ha_pgconn_query(ha_member_target(&change->reach->contact.key, member),
-									   HA_SQL("SELECT pg_read_binary_file(current_setting($1), 0, 4194304, true)",
-											  kind == HA_AUTH_HBA ? "hba_file" : "ident_file"),
+									   HA_SQL(kind == HA_AUTH_HBA ? "SHOW pg_haops.shown_hba_text" :
+																	"SHOW pg_haops.shown_ident_text"),
 									   fault);
 	size_t length = 0;
 	unsigned char *bytes = PQunescapeBytea((const unsigned char *) ha_pgconn_text(result, 0, 0), &length);
@@ -90,6 +102,8 @@ read_from(const HaChange *change, const HaMember *member, HaAuthFileKind kind, b
 		ha_auth_rules_extract(file, with_shared, copy);
 	else if (result != NULL)
 		ha_fault(fault, NULL, "out of memory");
+	else
+		ha_member_explain_unknown_request(member, fault);
 	free(file);
 	PQfreemem(bytes);
 	PQclear(result);
@@ -204,15 +218,36 @@ ha_config_rules_show(const HaChange *change, HaAuthFileKind kind, bool as_json, 
 
 /* ---- set and edit ---- */
 
-bool
-ha_config_rules_set(HaChange *change, HaAuthFileKind kind, const char *changes, HaFault *fault)
+static bool
+is_stored(const HaChange *change, HaAuthFileKind kind, const char *changes)
 {
-	bool was_shared = is_shared(change, kind);
+	static char stored[HA_AUTH_RULES_SIZE];
+	static char given[HA_AUTH_RULES_SIZE];
 
+	return ha_auth_rules_decode(ha_auth_rules_find(kind, change->ledger), stored) &&
+		ha_auth_rules_decode(ha_auth_rules_find(kind, changes), given) && strcmp(stored, given) == 0;
+}
+
+/* A node whose file was replaced waits for a new line in the ledger, so the same rules get a suffix. */
+bool
+ha_config_rules_set(HaChange *change, HaAuthFileKind kind, char changes[HA_LEDGER_SIZE], HaFault *fault)
+{
+	const HaConfig *config = &change->leader->config;
+	bool was_shared = is_shared(change, kind);
+	bool is_needed = !is_stored(change, kind, changes);
+	size_t end = strlen(changes) - 1;
+
+	if (!is_needed)
+		snprintf(changes + end, HA_LEDGER_SIZE - end, " again after %d\n", ha_ledger_version(change->ledger));
+	for (const HaMember *member = config->member; !is_needed && member < config->member + config->member_count;
+		 member++)
+		is_needed = (member->flags & HA_MEMBER_DATA) != 0 && ha_rules_change_is_needed(change->reach, member, changes);
+	if (!is_needed)
+		return puts("that changes nothing") >= 0;
 	if (!ha_change_apply(change, changes, fault))
 		return false;
-	if (!was_shared)
-		printf("Each node's earlier rules stay in its %s as comments, and undo brings them back.\n"
+	if (!was_shared && is_shared(change, kind))
+		printf("Each node's earlier rules stay in its %s as comments, and reset brings them back.\n"
 			   "A rule that you add above the cluster's rules applies to that node alone.\n",
 			   ha_auth_rules_name(kind));
 	return true;

@@ -12,7 +12,7 @@ extern bool ha_config_rules_read(HaAuthFileKind kind, const char *path, char cha
 
 /* The caller of these functions has read the ledger. */
 extern bool ha_config_rules_show(const HaChange *change, HaAuthFileKind kind, bool as_json, HaFault *fault);
-extern bool ha_config_rules_set(HaChange *change, HaAuthFileKind kind, const char *changes, HaFault *fault);
+extern bool ha_config_rules_set(HaChange *change, HaAuthFileKind kind, char changes[HA_LEDGER_SIZE], HaFault *fault);
 extern bool ha_config_rules_edit(HaChange *change, HaAuthFileKind kind, HaFault *fault);
 
 #endif

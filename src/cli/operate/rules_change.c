@@ -33,7 +33,7 @@ try_on(const HaReach *reach, const HaMember *member, const char *ledger, HaFault
 		fault);
 
 	if (result == NULL)
-		ha_member_explain_unknown_order(member, fault);
+		ha_member_explain_unknown_request(member, fault);
 	return result;
 }
 
@@ -69,6 +69,17 @@ ha_rules_change_try(const HaReach *reach, const HaMember *member, const char *ne
 	*locked_out += tell_clients(member, ha_pgconn_text(result, 0, 1), told);
 	PQclear(result);
 	return true;
+}
+
+bool
+ha_rules_change_is_needed(const HaReach *reach, const HaMember *member, const char *changes)
+{
+	HaFault fault = {.text = ""};
+	PGresult *result = try_on(reach, member, changes, &fault);
+	bool differs = ha_pgconn_is_true(result, 0, 0) || ha_fault_has_sqlstate(&fault, HA_SQLSTATE_CONFIG_FILE_ERROR);
+
+	PQclear(result);
+	return differs;
 }
 
 bool

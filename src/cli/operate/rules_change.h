@@ -12,6 +12,9 @@ extern bool ha_rules_change_has_rules(const char *changes);
 extern bool
 ha_rules_change_try(const HaReach *reach, const HaMember *member, const char *next, int *locked_out, HaFault *fault);
 
+/* This is true if the node answers, and its files would change. */
+extern bool ha_rules_change_is_needed(const HaReach *reach, const HaMember *member, const char *changes);
+
 /* This function asks the user at a terminal whether those clients may be locked out, and fails otherwise. */
 extern bool ha_rules_change_confirm(HaFault *fault);
 

@@ -211,7 +211,8 @@ ha_server_remove(HaFault *fault)
 		return true;
 	if (root_socket < 0)
 	{
-		printf("to remove \"%s\", run as root: pg_haops service --remove -D %s\n", own.file.text, own.directory.text);
+		printf("to remove \"%s\", run as root: pg_haops service --remove -D %s\n", own.file.text,
+			   ha_command_quoted(own.directory.text).text);
 		return true;
 	}
 	if (!request(&(Order){REMOVE}, fault))
@@ -234,7 +235,7 @@ ha_server_tell_unmanaged(const HaLocal *local)
 	if (ha_files_is_directory("/run/systemd/system"))
 		ha_command_say(
 			"nothing will restart this server after a crash%s; as root, run: pg_haops service -D %s --restart",
-			unit.name[0] != '\0' ? "" : " or a reboot", local->data);
+			unit.name[0] != '\0' ? "" : " or a reboot", ha_command_quoted(local->data).text);
 	else
 		ha_command_say("nothing will restart this server after a crash or a reboot: this machine has no systemd");
 }

@@ -2,16 +2,21 @@
  * unit_text.c: of unit.h, what the units and drop-ins say.
  */
 #include <fnmatch.h>
+#include <pwd.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "cli/service/unit.h"
 #include "cli/service/unit_files.h"
+#include "common/clock.h"
 #include "common/files.h"
+#include "common/process.h"
 #include "member/witness.h"
 
+#define SOCKET_DIRECTORY "/run/postgresql"
 #define DEBIAN_DROP_IN "postgresql@.service.d/" HA_UNIT_DROP_IN
 
 /* The packages install these two files, and the program writes the same text where there is no package. */
@@ -111,6 +116,76 @@ is_packaged(const char *name)
 		ha_files_exists(ha_path("/usr/lib/systemd/system/%s", name).text);
 }
 
+typedef struct StopCommands
+{
+	bool in_our_file;
+	bool is_continued;
+	char text[HA_UNIT_TEXT_SIZE / 4];
+} StopCommands;
+
+static void
+read_stop_command(void *self, const char *line)
+{
+	static const char guard[] =
+		"/bin/sh -c '[ \"$$MAINPID/$$EXIT_CODE/$$EXIT_STATUS\" = /exited/0 ] || exec \"$$@\"' - ";
+	StopCommands *stop = self;
+	const char *value = line + strspn(line, " \t");
+	size_t used = strlen(stop->text);
+	int prefix;
+
+	if (strncmp(line, "# /", strlen("# /")) == 0 && ha_files_exists(line + strlen("# ")))
+		stop->in_our_file = ha_unit_directory_of(line + strlen("# ")).text[0] != '\0';
+	if (stop->is_continued)
+		snprintf(stop->text + used, sizeof(stop->text) - used, "%s\n", line);
+	else if (!stop->in_our_file && strncmp(value, "ExecStop", strlen("ExecStop")) == 0 &&
+			 strchr(" \t=", value[strlen("ExecStop")]) != NULL)
+	{
+		value += strlen("ExecStop") + strspn(value + strlen("ExecStop"), " \t=");
+		prefix = (int) strspn(value, "-+!");
+		if (value[0] == '\0')
+			stop->text[0] = '\0';
+		else
+			snprintf(stop->text + used, sizeof(stop->text) - used, "ExecStop=%.*s%s%s\n", prefix, value,
+					 strchr("@:", value[prefix]) == NULL ? guard : "", value + prefix);
+	}
+	else
+		return;
+	stop->is_continued = line[0] != '\0' && line[strlen(line) - 1] == '\\';
+}
+
+/* systemd runs ExecStop also after a clean exit. pg_ctl then fails, and Restart= would start the server again. */
+static void
+add_stop_commands(HaUnit *unit)
+{
+	static StopCommands stop;
+	const char *const argv[] = {"/bin/systemctl", "cat", "--", unit->name, NULL};
+	HaProcessEnd end;
+
+	stop = (StopCommands){0};
+	if (ha_process_run(&(HaProcessJob){.argv = argv,
+									   .limit_us = 30 * HA_SECOND_US,
+									   .line = read_stop_command,
+									   .self = &stop},
+					   &end) &&
+		stop.text[0] != '\0')
+		add(unit,
+			"# These are the unit's own stop commands, which are skipped after a clean exit.\n"
+			"# Run pg_haops service again when you change them.\nExecStop=\n%s",
+			stop.text);
+}
+
+/* A package's PostgreSQL has its socket directory made at boot. Another one that uses that directory may not. */
+static void
+add_socket_directory(HaUnit *unit)
+{
+	const struct passwd *account = getpwnam(unit->user);
+	struct stat about;
+
+	if (account != NULL && lstat(SOCKET_DIRECTORY, &about) == 0 && about.st_uid == account->pw_uid)
+		add(unit, "ExecStartPre=+/bin/sh -c '[ -e $$0 ] || install -d -o %u $$0' " SOCKET_DIRECTORY "\n",
+			(unsigned) account->pw_uid);
+}
+
 /* A drop-in of that name which a package or the administrator has installed already does the job. */
 static bool
 describe_drop_in(HaUnit *unit, HaFault *fault)
@@ -128,7 +203,11 @@ describe_drop_in(HaUnit *unit, HaFault *fault)
 	if (is_debians || (fnmatch("postgresql-[0-9][0-9].service", unit->name, 0) == 0 && is_packaged(unit->name)))
 		add(unit, "%s", strstr(is_debians ? ha_unit_debian_text : ha_unit_pgdg_text, "[Unit]"));
 	else
-		add(unit, "[Unit]\n%s\n[Service]\n%s%s", ordering, restarting, at_boot);
+	{
+		add(unit, "[Unit]\n%s\n[Service]\n%s", ordering, restarting);
+		add_stop_commands(unit);
+		add(unit, "%s", at_boot);
+	}
 	return end(unit, fault);
 }
 
@@ -154,6 +233,7 @@ ha_unit_describe_server(HaUnit *unit, const char *programs, const char *config, 
 	}
 	if (!begin_own(unit, "PostgreSQL, a member of a pg_haops cluster", fault))
 		return false;
+	add_socket_directory(unit);
 	if (log[0] == '\0')
 		add_command(unit, postgres.text, (const char *const[]){"-D", config, NULL});
 	else

@@ -60,6 +60,7 @@ static struct
 	bool no_tls;
 	bool lose_unlogged;
 	bool start;
+	bool names_data; /* The directory is not a default. */
 	bool restart;
 	bool service;
 	bool dry_run;
@@ -222,6 +223,7 @@ read_given(Plan *plan, HaExit *code)
 	uint16_t port;
 
 	memset(plan, 0, sizeof(*plan));
+	given.names_data = given.places.data != NULL;
 	if (!read_etcd(plan, code) || !check_names(code))
 		return false;
 	member->sql_port = HA_DEFAULTS_NO_PORT;
@@ -390,8 +392,8 @@ settle_defaults(Plan *plan, HaFault *fault)
 	member->sql_port = member->sql_port == HA_DEFAULTS_NO_PORT ? (uint16_t) port : member->sql_port;
 	ha_defaults_complete_peer(member);
 	if (given.address == NULL || given.peer == NULL)
-		ha_command_say("%s of the cluster %s is at %s port %u, with the peer port %u", member->name, given.cluster,
-					   member->sql_host, member->sql_port, member->peer_port);
+		ha_command_say("%s of the cluster %s has its data in \"%s\", and is at %s port %u, with the peer port %u",
+					   member->name, given.cluster, local->data, member->sql_host, member->sql_port, member->peer_port);
 	return ha_advertised_check(member, &plan->wishes, given.start, fault) &&
 		(!given.start || ha_advertised_check_port(&plan->wishes, plan->running.port, given.service, fault));
 }
@@ -517,13 +519,13 @@ write_etcd(const Plan *plan, const HaHard *hard, HaFault *fault)
 		 ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno)));
 }
 
-/* Without --start, an existing server may get its socket directory from the command line of its service. */
+/* An existing server's service may create its socket directory, or name one. A server that ran has a usable one. */
 static bool
 choose_sockets(Plan *plan, HaFault *fault)
 {
 	bool is_new = given.initdb || given.restored;
 
-	return !(is_new || given.start) ||
+	return !(is_new || (given.start && plan->running.port == 0 && !ha_server_keeps_command_line())) ||
 		ha_sockets_choose(&plan->local, is_new ? HA_SOCKETS_COPIED : HA_SOCKETS_OWN, &plan->wishes, ha_command_teller(),
 						  fault);
 }
@@ -581,12 +583,16 @@ convert(Plan *plan, HaFault *fault)
 	bool ok;
 
 	ha_running_look(&plan->running, local, given.log);
+	if (given.restart && plan->running.port == 0 && !given.names_data && !by_patroni && !ha_local_is_member(local))
+		return ha_fault(fault, "name the running server with -D; or for this one, give --start instead of --restart",
+						"no server runs in \"%s\"", local->data);
 	if (!check_no_member(local, fault) || !ha_setup_begin(&before, local, fault))
 		return false;
 	if (plan->running.port != 0 && !by_patroni && (given.restart || given.dry_run))
 		ha_standbys_find(&plan->standbys, local);
-	ok = ha_settings_gather(local, given.restart && plan->running.port != 0 && !by_patroni && !ha_server_is_managed(),
-							given.dry_run, ha_command_teller(), fault) &&
+	plan->wishes.moves_command_line = given.restart && plan->running.port != 0 && !by_patroni &&
+		!ha_server_is_managed();
+	ok = ha_settings_gather(local, plan->wishes.moves_command_line, given.dry_run, ha_command_teller(), fault) &&
 		check_data(plan, fault) &&
 		(!by_patroni || ha_takeover_check(&takeover, local, &plan->control, plan->etcd_settings, fault)) &&
 		(given.dry_run ||
@@ -681,6 +687,8 @@ tell_settings(const Plan *plan)
 					   "(archive_command or pg_haops.archive_command, and restore_command), and only then turn it on");
 	if (altered != NULL && strstr(altered, HA_SETTINGS_NO_SUBSCRIBER) != NULL)
 		ha_command_say("ALTER SYSTEM has max_logical_replication_workers 0: no subscription runs until you reset that");
+	if (given.sync > 0 && plan->standbys.count > 0)
+		ha_command_say("commits wait for no standby until the first one has joined");
 	if (count_unlogged(local->data, false) > 0)
 		ha_command_say(HA_UNLOGGED_WARNING);
 	free(altered);
@@ -718,7 +726,7 @@ tell_plan(const Plan *plan)
 		ha_takeover_tell_first_steps(&takeover, given.name, given.address, given.peer);
 	else
 	{
-		if (!given.restart || ha_server_is_managed())
+		if (!plan->wishes.moves_command_line)
 			ha_settings_tell_last_start(&plan->local, ha_command_teller());
 		tell_unchecked_archive(plan);
 		for (int i = 0; i < plan->standbys.count; i++)

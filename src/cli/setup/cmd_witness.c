@@ -38,8 +38,9 @@ typedef struct Options
 } Options;
 
 static Options given;
-static char own_host[HA_HOST_SIZE]; /* These two are of --peer. */
-static uint16_t own_port = HA_DEFAULTS_PEER_PORT;
+static char
+	own_host[HA_HOST_SIZE]; /* These two are of --peer. Without it they are empty, and a witness keeps its address. */
+static uint16_t own_port;
 
 static const HaOption known[] =
 	{{"data", HA_OPTION_TEXT, &given.state, "DIR", "state directory, created if missing; default:\n" HA_WITNESS_STATE,
@@ -161,7 +162,7 @@ become_owner(Options *options, HaFault *fault)
 static bool
 join_as_given(HaFault *fault)
 {
-	bool ok = join(&given, own_host, own_port, fault);
+	bool ok = join(&given, own_host, own_port != 0 ? own_port : HA_DEFAULTS_PEER_PORT, fault);
 
 	if (given.read != NULL)
 		ha_key_wipe(given.read);

@@ -270,9 +270,10 @@ prepare_adoption(HaJoin *join, HaFault *fault)
 						restarts ? "only a standby can be adopted; else use --replace" :
 								   "add --restart, or stop it first",
 						"a server runs in \"%s\"", local->data);
+	join->wishes.moves_command_line = restarts && !ha_server_is_managed();
 	return ha_pgdata_setting(local->programs, local->config, "primary_slot_name", join->old_slot, fault) &&
 		ha_setup_begin(&join->before_adoption, local, fault) &&
-		ha_settings_gather(local, restarts && !ha_server_is_managed(), false, ha_command_teller(), fault) &&
+		ha_settings_gather(local, join->wishes.moves_command_line, false, ha_command_teller(), fault) &&
 		ha_settings_check_last_start(local, &join->wishes, given->start && !ha_server_keeps_command_line(), fault) &&
 		ha_settings_check_address(local, &join->wishes, ha_command_teller(), fault) &&
 		ha_settings_check(local, join->member.priority > 0, fault) &&
@@ -491,7 +492,8 @@ choose_sockets(HaJoin *join, HaFault *fault)
 {
 	bool is_copied = !join->given->adopt && strcmp(join->local.config, join->local.data) == 0;
 
-	return (join->given->adopt && !join->given->start) ||
+	return (join->given->adopt && (!join->given->start || join->running.port != 0)) ||
+		(!is_copied && ha_server_keeps_command_line()) ||
 		ha_sockets_choose(&join->local, is_copied ? HA_SOCKETS_COPIED : HA_SOCKETS_OWN, &join->wishes,
 						  ha_command_teller(), fault);
 }

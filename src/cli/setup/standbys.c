@@ -35,22 +35,6 @@ ha_standbys_find(HaStandbys *standbys, const HaLocal *local)
 	PQclear(result);
 }
 
-/* The line is pasted into a shell. */
-static HaPath
-quoted(const char *word)
-{
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:";
-	HaPath text = {"'"};
-	size_t used = 1;
-
-	if (word[strspn(word, plain)] == '\0')
-		return ha_path("%s", word);
-	for (; *word != '\0' && used + 6 < sizeof(text.text); word++)
-		used += (size_t) snprintf(text.text + used, 5, *word == '\'' ? "'\\''" : "%c", *word);
-	text.text[used] = '\'';
-	return text;
-}
-
 /* Root's PATH lacks PostgreSQL's own directory of programs. */
 static HaPath
 program(void)
@@ -59,7 +43,7 @@ program(void)
 
 	return realpath("/proc/self/exe", path.text) == NULL || strcmp(path.text, "/usr/bin/pg_haops") == 0 ?
 		ha_path("pg_haops") :
-		quoted(path.text);
+		ha_command_quoted(path.text);
 }
 
 void
@@ -67,9 +51,9 @@ ha_standbys_tell_commands(const HaStandbys *standbys, const HaLocal *local, cons
 						  bool as_service)
 {
 	HaPath host = ha_path(strchr(first->peer_host, ':') != NULL ? "[%s]" : "%s", first->peer_host);
-	HaPath through = quoted(
+	HaPath through = ha_command_quoted(
 		first->peer_port == HA_DEFAULTS_PEER_PORT ? host.text : ha_path("%s:%u", host.text, first->peer_port).text);
-	HaPath data = ha_machine_log() != NULL ? (HaPath){""} : ha_path(" -D %s", quoted(local->data).text);
+	HaPath data = ha_machine_log() != NULL ? (HaPath){""} : ha_path(" -D %s", ha_command_quoted(local->data).text);
 	const char *sudo = as_service ? "sudo " : "";
 	const char *service = as_service ? " --service" : "";
 

@@ -47,6 +47,8 @@ static const Request requests[] = {
 	{"pg_haops.shown_settings", MEMBERS, ha_shown_settings},
 	{"pg_haops.shown_hba", MEMBERS, ha_shown_hba},
 	{"pg_haops.shown_ident", MEMBERS, ha_shown_ident},
+	{"pg_haops.shown_hba_text", MEMBERS, ha_shown_hba_text},
+	{"pg_haops.shown_ident_text", MEMBERS, ha_shown_ident_text},
 	{"pg_haops.shown_start", MEMBERS, ha_shown_start},
 	{"pg_haops.shown_all", MEMBERS, ha_shown_all},
 	{"pg_haops.shown_later", MEMBERS, ha_shown_later},
@@ -104,7 +106,7 @@ answer(const Request *request)
 }
 
 /* A show hook is not told its setting, so each row of a question needs a function of its own. */
-#define QUESTION_ROWS(X) X(0) X(1) X(2) X(3) X(4) X(5) X(6) X(7) X(8) X(9) X(10) X(11) X(12)
+#define QUESTION_ROWS(X) X(0) X(1) X(2) X(3) X(4) X(5) X(6) X(7) X(8) X(9) X(10) X(11) X(12) X(13) X(14)
 #define DEFINE_SHOW_HOOK(row) \
 	static const char *show_##row(void) \
 	{ \

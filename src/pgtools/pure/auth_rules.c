@@ -97,6 +97,17 @@ begins_with(HaSpan line, const char *text)
 	return (size_t) line.length >= strlen(text) && memcmp(line.at, text, strlen(text)) == 0;
 }
 
+bool
+ha_auth_rules_names_member(HaSpan line)
+{
+	for (HaSpan rest = line; rest.length > 0 && rest.at[0] != '#'; rest.at++, rest.length--)
+	{
+		if (begins_with(rest, "haops_replicator") || begins_with(rest, "haops_backup"))
+			return true;
+	}
+	return false;
+}
+
 /* This function returns the part that the line is in. `open` is the part that the next line will be in. */
 static Part
 part_of(HaSpan line, Part *open)
@@ -112,7 +123,7 @@ part_of(HaSpan line, Part *open)
 		part = *open = MEMBERS;
 	else if (part == MEMBERS && begins_with(line, HA_CONF_MARK_END))
 		*open = LOCAL;
-	return part;
+	return part == LOCAL && ha_auth_rules_names_member(line) ? MEMBERS : part;
 }
 
 /* This function returns 0 or 2 for a sound file. */
@@ -162,6 +173,12 @@ put_shared(char *to, const char *rules)
 	return put(to, ends_line ? SHARED_END : "\n" SHARED_END, nothing);
 }
 
+bool
+ha_auth_rules_has_marks(const char *file)
+{
+	return strstr(file, SHARED_BEGIN) != NULL;
+}
+
 size_t
 ha_auth_rules_merged_size(const char *file)
 {
@@ -177,7 +194,7 @@ ha_auth_rules_merge(const char *file, const char *rules, char *merged)
 
 	memcpy(merged, file, strlen(file) + 1);
 	if (marks != 2 && (marks != 0 || rules == NULL))
-		return rules == NULL && strstr(file, SHARED_BEGIN) == NULL;
+		return rules == NULL && !ha_auth_rules_has_marks(file);
 	*merged = '\0';
 	for (HaSpan line; ha_conf_next(&file, &line);)
 	{

@@ -41,6 +41,10 @@ extern bool ha_auth_rules_decode(HaSpan line, char rules[HA_AUTH_RULES_SIZE]);
 
 /* ---- In a node's file ---- */
 
+/* Such a rule is never replaced and never shared, also where a template has written it without the members' marks. */
+extern bool ha_auth_rules_names_member(HaSpan line);
+
+extern bool ha_auth_rules_has_marks(const char *file);
 extern size_t ha_auth_rules_merged_size(const char *file);
 
 /*

@@ -11,7 +11,9 @@
 
 #include "common/clock.h"
 #include "common/files.h"
+#include "common/hashfn.h"
 #include "pgtools/pure/auth_rules.h"
+#include "runtime/server/guc.h"
 #include "settings/bring.h"
 #include "settings/server/ledger_record.h"
 #include "settings/server/lockouts.h"
@@ -26,7 +28,52 @@ typedef struct Update
 	const char *path;
 	char *merged;		 /* This is NULL if the file needs no change. */
 	const char *problem; /* This is NULL if there is none. */
+	char *digest;		 /* This is that of the ledger's line, or NULL without one. */
+	bool is_applied;	 /* This node has applied that line before. */
+	bool is_replaced;	 /* Since then, somebody has replaced the whole file. */
 } Update;
+
+/* This file of the state directory holds the digest of the line that was applied last. */
+static char *
+note_name(HaAuthFileKind kind)
+{
+	return psprintf("%s.applied", ha_auth_rules_name(kind));
+}
+
+static bool
+was_applied(HaAuthFileKind kind, const char *digest)
+{
+	char path[MAXPGPATH];
+	char *note;
+	bool same;
+
+	ha_guc_state_path(note_name(kind), path);
+	note = ha_files_read(path, MAXPGPATH, NULL);
+	same = note != NULL && strncmp(note, digest, strlen(digest)) == 0;
+	free(note);
+	return same;
+}
+
+static void
+note_applied(const Update *update)
+{
+	char state[MAXPGPATH];
+
+	ha_guc_state_path(NULL, state);
+	if (update->digest != NULL && !update->is_applied)
+		(void) ha_files_write_line(state, note_name(update->kind), update->digest);
+}
+
+static bool
+has_members_rule(const char *file)
+{
+	for (HaSpan line; ha_conf_next(&file, &line);)
+	{
+		if (ha_auth_rules_names_member(line))
+			return true;
+	}
+	return false;
+}
 
 static Update
 plan_update(HaAuthFileKind kind, const char *ledger)
@@ -35,6 +82,7 @@ plan_update(HaAuthFileKind kind, const char *ledger)
 	HaSpan line = ha_auth_rules_find(kind, ledger);
 	char *rules = palloc(HA_AUTH_RULES_SIZE);
 	const char *file;
+	bool is_shared;
 	char *read;
 
 	if (line.length == 0)
@@ -46,9 +94,20 @@ plan_update(HaAuthFileKind kind, const char *ledger)
 	free(read);
 	if (update.problem != NULL)
 		return update;
+	update.digest = psprintf("%016llx",
+							 (unsigned long long) hash_bytes_extended((const unsigned char *) line.at, line.length, 0));
+	update.is_applied = was_applied(kind, update.digest);
+	is_shared = ha_auth_rules_decode(line, rules);
+	update.is_replaced = is_shared && update.is_applied && !ha_auth_rules_has_marks(file);
+	if (update.is_replaced)
+		return update;
 	update.merged = palloc(ha_auth_rules_merged_size(file));
-	if (!ha_auth_rules_merge(file, ha_auth_rules_decode(line, rules) ? rules : NULL, update.merged))
+	if (!ha_auth_rules_merge(file, is_shared ? rules : NULL, update.merged))
 		update.problem = psprintf("the marks of pg_haops in \"%s\" are damaged", update.path);
+	else if (kind == HA_AUTH_HBA && strcmp(update.merged, file) != 0 && !has_members_rule(file))
+		update.problem = psprintf("\"%s\" lacks the rules for the roles of pg_haops, so members could be locked out;"
+								  " copy them from \"Change client authentication\" in the runbooks",
+								  update.path);
 	if (update.problem != NULL || strcmp(update.merged, file) == 0)
 		update.merged = NULL;
 	return update;
@@ -139,8 +198,18 @@ close_to_others(const Update *update)
 static const char *
 apply(HaAuthFileKind kind, const char *ledger)
 {
+	static bool was_replaced[HA_AUTH_FILE_KINDS];
 	Update update = plan_update(kind, ledger);
 
+	if (update.is_replaced && !was_replaced[kind])
+		ereport(WARNING,
+				errmsg("pg_haops: \"%s\" has been replaced, and no longer has the cluster's rules", update.path),
+				errdetail("The file stays as it is until the cluster's rules are set again."),
+				errhint("If a template writes this file, end the sharing with pg_haops config %s reset.",
+						kind == HA_AUTH_HBA ? "hba" : "ident"));
+	was_replaced[kind] = update.is_replaced;
+	if (update.merged == NULL && update.problem == NULL)
+		note_applied(&update);
 	if (update.merged == NULL)
 		return update.problem;
 	update.problem = write_trial(&update, trial_path(&update));
@@ -151,6 +220,7 @@ apply(HaAuthFileKind kind, const char *ledger)
 	if (!ha_files_edit(update.path, update.merged, strlen(update.merged)))
 		return psprintf("could not write \"%s\": %m", update.path);
 	kill(PostmasterPid, SIGHUP);
+	note_applied(&update);
 	ereport(LOG,
 			errmsg("pg_haops: \"%s\" now follows version %d of the cluster's settings", update.path,
 				   ha_ledger_version(ledger)));

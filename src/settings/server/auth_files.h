@@ -3,7 +3,7 @@
  * (pgtools/pure/auth_rules.h).
  *
  * A file is replaced only if PostgreSQL's own parser accepts the new text, because a server does not start with an
- * invalid pg_hba.conf.
+ * invalid pg_hba.conf. A file that somebody else has replaced is left alone until an operator sets the rules again.
  */
 #ifndef HA_SETTINGS_SERVER_AUTH_FILES_H
 #define HA_SETTINGS_SERVER_AUTH_FILES_H

@@ -127,9 +127,10 @@ ha_lockouts_find(char *path)
 		if (ha_logins_is_enough(before, after) || (RecoveryInProgress() && before == uaMD5 && after == uaSCRAM))
 			continue;
 		if (ha_login_is_role(clients[i].role) || strcmp(clients[i].role, HA_LOGIN_BACKUP) == 0)
-			ereport(ERROR, errcode(ERRCODE_CONFIG_FILE_ERROR),
-					errmsg("these rules would lock out members, because \"%s\" lacks the lines of pg_haops",
-						   HbaFileName));
+			ereport(
+				ERROR, errcode(ERRCODE_CONFIG_FILE_ERROR),
+				errmsg("these rules would lock out members, because the rules of pg_haops in \"%s\" do not cover them",
+					   HbaFileName));
 		add_client(&text, &clients[i], after);
 	}
 	load_rules(HbaFileName);

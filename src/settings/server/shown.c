@@ -172,6 +172,37 @@ ha_shown_ident(void)
 	return show_rules(IdentFileName);
 }
 
+/* The file may be in any encoding, so it travels as a bytea does. */
+static const char *
+show_text(const char *path)
+{
+	size_t length = 0;
+	char *file = ha_files_read(path, 4 * 1024 * 1024, &length);
+	char *text;
+
+	if (file == NULL && errno != ENOENT)
+		ereport(ERROR, errcode_for_file_access(), errmsg("could not read \"%s\": %m", path));
+	text = palloc0(2 * length + sizeof("\\x"));
+	text[0] = '\\';
+	text[1] = 'x';
+	if (file != NULL)
+		hex_encode(file, length, text + 2);
+	free(file);
+	return text;
+}
+
+const char *
+ha_shown_hba_text(void)
+{
+	return show_text(HbaFileName);
+}
+
+const char *
+ha_shown_ident_text(void)
+{
+	return show_text(IdentFileName);
+}
+
 const char *
 ha_shown_issuer(void)
 {

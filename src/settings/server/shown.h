@@ -22,6 +22,8 @@
 extern const char *ha_shown_settings(void);
 extern const char *ha_shown_hba(void);
 extern const char *ha_shown_ident(void);
+extern const char *ha_shown_hba_text(void); /* These two have the bytes of the file, with its comments. */
+extern const char *ha_shown_ident_text(void);
 extern const char *ha_shown_all(void);
 extern const char *ha_shown_later(void);
 extern const char *ha_shown_issuer(void);

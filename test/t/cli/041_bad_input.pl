@@ -49,7 +49,7 @@ sub create
 refused('no such option', 2, '"--nonsense" is not understood', undef, 'status', '--nonsense');
 refused('no member named', 2, 'no member is named', undef, 'status');
 refused('an option twice', 2, '--name was given twice', undef, create(), '--name', 'x2');
-refused('something missing', 2, 'are needed', undef, create(cluster => undef));
+refused('something missing', 2, 'are needed', undef, qw(join --data), "$dir/x1");
 refused("name \"$_\"", 2, 'is not a valid name', "$dir/x1", create(name => $_), '--initdb')
   for '', '-x', 'a b', 'ä', "a'b", '../x', 'x' x 32;
 refused("cluster \"$_\"", 2, 'is not a valid name', "$dir/x1", create(cluster => $_), '--initdb')
@@ -58,7 +58,7 @@ refused("address \"$_\"", 2, 'is not a valid address', "$dir/x1", create(address
   for '', 'db 1:5432', '127.0.0.1:0', '127.0.0.1:99999', '127.0.0.1:x', '300.1.1.1:5432', '[::1:5432', '0.0.0.0:5432',
   '[::]:5432';
 refused("peer \"$_\"", 2, 'is not a valid address', "$dir/x1", create(peer => $_), '--initdb')
-  for '127.0.0.1', 'localhost', '127.0.0.1:-1';
+  for '', '127.0.0.1:-1';
 refused('a long host name', 2, 'more than 63 characters', "$dir/x1", create(address => 'db.' x 21 . 'x'), '--initdb');
 refused('one port for two', 1, 'name the same port', "$dir/x1", create(peer => "127.0.0.1:$free_port"), '--initdb');
 refused("setting \"$_\"", 2, 'is no setting', "$dir/x1", create(), '--initdb', '--set', $_)
@@ -87,7 +87,8 @@ $cluster->run_ok('pg_ctl', '-D', "$dir/x1", '-m', 'immediate', '-w', 'stop');
 refused('not shut down', 1, 'was not shut down cleanly', "$dir/x1", create());
 $cluster->run_ok('pg_ctl', '-D', "$dir/x1", '-l', "$dir/x1.log", '-w', 'start');
 $cluster->run_ok('pg_ctl', '-D', "$dir/x1", '-m', 'fast', '-w', 'stop');
-refused('a setting that must not be there', 1, 'postgresql.auto.conf" sets port', "$dir/x1", create());
+like(($cluster->run('pg_haops', create(), '--dry-run'))[2], qr/move from postgresql.auto.conf to postgresql.conf: port/,
+	'a setting that would override the cluster is moved');
 unlink "$dir/x1/postgresql.auto.conf";
 refused('a setting that can not be', 1, 'fsync is "off"', undef, create_with("fsync = off\n"));
 refused('a configuration with a mistake', 1, 'postgres ended with exit code', undef, create_with("work_mem = blue\n"));

@@ -42,11 +42,11 @@ ok($cluster->until_true(sub { $cluster->sql('n1', "SELECT count(*) FROM ($refuse
 	USING (node) WHERE node = 'n2' AND e.rule = 'connections_used' AND e.known AND r.value IS NULL") }, 'it has a row'),
 	'that the leader gets in does not end it while the use is critical');
 
-# The port is taken: the reason is in the server's log, in its language.
-my $port = $cluster->node('n1')->{port};
+# The socket cannot be made: the reason is in the server's log, in its language.
+my $port = HaOps::free_port();
 like(($cluster->run('pg_haops', 'create', '--data', "$locales/taken", '--name', 'n1', '--cluster', 'story', '--address',
 		"127.0.0.1:$port", '--peer', '127.0.0.1:' . HaOps::free_port(), '--initdb', '--set', "port=$port",
-		'--set', 'unix_socket_directories=', '--start'))[2], qr/has ended: .*TCP\/IP.*\(log: /,
+		'--set', 'unix_socket_directories=/nowhere', '--start'))[2], qr/has ended: .*nowhere.*\(log: /,
 	'create --start: the reason of a server that ended is told');
 undef $cluster;
 

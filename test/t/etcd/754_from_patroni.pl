@@ -20,8 +20,10 @@ sub start_patroni
 
 	HaBackup::write_file("$dir/$name.yml", <<"YAML");
 {scope: shop, name: $name, restapi: {listen: '$api', connect_address: '$api'},
- etcd3: {hosts: '@{[ $etcd->endpoints =~ s{http://}{}gr ]}'}, watchdog: {mode: 'off'}, tags: {clonefrom: true},
- bootstrap: {dcs: {ttl: 20, loop_wait: 2, retry_timeout: 5, synchronous_mode: true}},
+ etcd3: {hosts: '@{[ $etcd->endpoints =~ s{http://}{}gr ]}'}, watchdog: {mode: 'off'},
+ tags: {clonefrom: true, noloadbalance: true, replicatefrom: nobody},
+ bootstrap: {dcs: {ttl: 20, loop_wait: 2, retry_timeout: 5, synchronous_mode: true, maximum_lag_on_failover: 1048576,
+  postgresql: {pg_hba: [local all all trust, host all all 127.0.0.1/32 trust, host replication all all trust]}}},
  postgresql: {listen: '$address', connect_address: '$address', data_dir: '@{[ $cluster->data($name) ]}',
   pgpass: '$dir/$name.pgpass', parameters: {unix_socket_directories: '@{[ $cluster->dir ]}'},
   basebackup: {checkpoint: fast},
@@ -55,6 +57,8 @@ like(create('other'), qr{^1 .*no Patroni cluster at /service/other/}, 'a wrong s
 like(create('shop'), qr/^1 .*not paused/s, 'a Patroni that is not paused');
 my $steps = create(qw(shop --dry-run));
 like($steps, qr/^0 .*--name n1 .*tag n2 clone-from/s, 'the dry run gives the steps');
+like($steps, qr/NOT carried over: the tags replicatefrom.*NOT carried over .*maximum_lag_on_failover/s,
+	'and lists what is lost');
 is($etcd->ctl(qw(get --prefix /pg_haops)), '', 'and writes nothing');
 $cluster->run_ok('patronictl', '-c', "$dir/n1.yml", qw(pause --wait));
 kill 'TERM', delete $patroni{n1};
@@ -67,14 +71,16 @@ like(create('shop', split ' ', ($steps =~ /(--name n1 --address \S+)/)[0]), qr/^
 note('write gap: ' . $writer->lap->{gap} . ' s');
 my $inode = (stat $cluster->data('n2') . '/base/5/1259')[1];
 my ($join) = $steps =~ /^  (pg_haops join .*)/m;
-$cluster->stop('n2');
-$cluster->run_ok(split(' ', $join =~ s/--key key|--peer \S+//gr), '--key', $cluster->key, '--peer',
+$cluster->run_ok(split(' ', $join =~ s/--key key|--peer \S+|'//gr), '--key', $cluster->key, '--peer',
 	$cluster->place('n2', 'peer'), '--data', $cluster->data('n2'), '--log', $cluster->dir . '/n2.log');
-$cluster->sql('n1', $steps =~ /psql -c "(.*)"/);
 $cluster->until_ready('n1');
 $cluster->until_synchronous('n2');
 is((stat $cluster->data('n2') . '/base/5/1259')[1], $inode, 'the standby is not copied');
 is($writer->lap->{refused}, 0, 'and its adoption refuses no write');
+is($cluster->sql('n2', 'SHOW pg_haops.web_tags'), 'noloadbalance=true', 'it keeps its tag');
+is($cluster->sql('n1', "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'n2'"), 0, 'its old slot is gone');
+like($cluster->run_ok(qw(pg_haops config hba show --json --data), $cluster->data('n2')),
+	qr/"shared": true.*host replication all all trust/s, "Patroni's rules are the cluster's");
 is_deeply(lasting_keys(), $keys, "Patroni's keys are untouched");
 
 $cluster->stop('n1', 'immediate');

@@ -89,6 +89,24 @@ subtest 'local rules, settings, edit and the history' => sub {
 	ok((grep { /^work_mem/ } @{ json_of('show')->{files}{'postgresql.conf'} }), 'show --json');
 };
 
+subtest 'a template replaces the file' => sub {
+	my $template = join('', grep { /haops_replicator/ } split /^/, $original) . "${admin}host all late all trust\n";
+	my $shared = file_of('n2');
+
+	HaBackup::write_file($cluster->data('n2') . '/pg_hba.conf', $template);
+	$cluster->sql('n2', 'SELECT pg_reload_conf()');
+	$cluster->until_logged('n2', qr/WARNING:  pg_haops: .* has been replaced/);
+	like(config(qw(set work_mem=6MB)), qr/^0\|/, 'other changes go on');
+	is(file_of('n2'), $template, 'the file is left alone');
+	like(give(hba => "$admin$app", '--force'), qr/^0\|version/, 'until the rules are set again');
+	is(admits('n2', 'app') . admits('n2', 'late'), '10', 'then it has them');
+	unlike(file_of('n2'), qr/#replaced# .*haops_/, "and keeps the members' rules, which had no marks");
+	like(give(hba => "$admin$app"), qr/^0\|that changes nothing/, 'the same rules again make no version');
+	like(config(qw(hba reset --force)), qr/^0\|/, 'reset');
+	is(file_of('n2'), $template, 'ends the sharing');
+	like(give(hba => $shared, '--force'), qr/^0\|/, "a copy of a node's file can be given");
+};
+
 subtest 'a node that was down' => sub {
 	$cluster->run_ok(qw(pg_haops priority n3 200 -D), $cluster->data('n1'));
 	$cluster->stop('n3');

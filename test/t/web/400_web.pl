@@ -28,6 +28,11 @@ is($cluster->code($standby, '/primary'), 503, 'no is 503');
 is($cluster->code($standby, '/replica?lag=soon'), 400, 'a lag that is no size');
 is(join(' ', map { $cluster->code($standby, "/replica?lag=&tag_dc=$_") } qw(east west)), '200 503', 'tags select');
 is($cluster->code($leader, '/primary/?tag_dc=west'), 200, 'but not the leader');
+$cluster->set($standby, "pg_haops.web_tags = 'dc=east, noloadbalance=true'");
+$cluster->until_true(sub { $cluster->code($standby, '/replica') == 503 }, 'noloadbalance counts');
+is(join(' ', map { $cluster->code($standby, $_) } qw(/read-only /health)), '503 200', 'that standby gets no readers');
+$cluster->set($standby, "pg_haops.web_tags = 'dc=east'");
+$cluster->until_true(sub { $cluster->code($standby, '/replica') == 200 }, 'it gets readers again');
 is(join(' ', map { $cluster->ask($standby, '/', 'GET', Accept => "text/html,$_")->{status} } '*/*',
 	'application/xhtml+xml'), '503 200', 'a checker that accepts HTML does not take a standby for the leader');
 my $body = decode_json($cluster->ask($standby, '/replica')->{content});
