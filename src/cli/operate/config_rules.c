@@ -55,8 +55,8 @@ take_text(HaAuthFileKind kind, char *text, size_t length, char changes[HA_LEDGER
 		return ha_fault(fault, "save it as UTF-8", "the file is in UTF-16");
 	if (length < FILE_SIZE && strlen(text) != length)
 		return ha_fault(fault, NULL, "the file is not a text file");
-	for (char *c = strchr(text, '\n') == NULL ? text : NULL; c != NULL && *c != '\0'; c++)
-		*c = *c == '\r' ? '\n' : *c;
+	for (char *c = strchr(text, '\n') == NULL ? text : NULL; c != NULL && (c = strchr(c, '\r')) != NULL;)
+		*c = '\n';
 	if (length < FILE_SIZE)
 		ha_auth_rules_extract(text + ha_bom_length(text, length), true, rules);
 	if (length >= FILE_SIZE || !ha_auth_rules_add(kind, ha_auth_rules_skip_introduction(rules), changes))

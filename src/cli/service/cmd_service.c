@@ -134,5 +134,6 @@ ha_cmd_service(int argc, char **argv)
 	if (!removes && ha_witness_has_joined(places.data))
 		return ha_cmd_witness_service(&command, places.data);
 	ha_process_catch_signals();
-	return (removes ? remove_unit(&fault) : install_server(&fault)) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+	code = (removes ? remove_unit(&fault) : install_server(&fault)) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+	return code;
 }

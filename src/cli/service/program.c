@@ -91,7 +91,7 @@ ha_program_install(const HaCommand *command, const HaUnit *unit, bool (*prepare)
 	if (child == 0)
 		exit(ha_machine_become(getpwnam(unit->user), &fault) && can_run_program(unit, &fault) && prepare(&fault) ?
 				 HA_EXIT_OK :
-				 ha_command_fail(command, &fault));
+				 (int) ha_command_fail(command, &fault));
 	if (child < 0)
 	{
 		ha_fault(&fault, NULL, "could not start a process: %s", strerror(errno));

@@ -23,7 +23,7 @@
 #define EMBED(symbol, file) \
 	__asm__(".pushsection .rodata\n.globl " #symbol "\n.hidden " #symbol "\n" #symbol ": .incbin \"" file \
 			"\"\n.byte 0\n.popsection"); \
-	extern const char symbol[]
+	extern const char(symbol)[]
 
 EMBED(ha_unit_debian_text, "packaging/systemd/pg_haops.conf");
 EMBED(ha_unit_pgdg_text, "packaging/systemd/pg_haops-pgdg.conf");

@@ -421,7 +421,7 @@ check_no_member(const HaLocal *local, HaFault *fault)
 
 /* It must be stopped cleanly or be about to be, and be able to lead. */
 static bool
-check_data(Plan *plan, HaFault *fault)
+check_state(Plan *plan, HaFault *fault)
 {
 	const HaLocal *local = &plan->local;
 	bool may_run = given.dry_run || (given.restart && plan->running.port != 0);
@@ -435,12 +435,19 @@ check_data(Plan *plan, HaFault *fault)
 	if (!ha_pgdata_control(local->programs, local->data, &plan->control, fault))
 		return false;
 	if (plan->control.state == HA_CONTROL_SHUT_DOWN_STANDBY || plan->control.state == HA_CONTROL_FOLLOWING)
-		return ha_fault(
-			fault, "create the cluster on the primary, and let standbys join with --adopt; if none is left, promote it",
-			"\"%s\" is a standby", local->data);
+		return ha_fault(fault, "create the cluster on the primary, and let standbys join; if none is left, promote it",
+						"\"%s\" is a standby", local->data);
 	if (plan->control.state != HA_CONTROL_SHUT_DOWN && !may_run)
 		return ha_fault(fault, "start it, and stop it with pg_ctl stop -m fast",
 						"\"%s\" was not shut down cleanly: it is \"%s\"", local->data, plan->control.state_text);
+	return true;
+}
+
+static bool
+check_settings(Plan *plan, HaFault *fault)
+{
+	const HaLocal *local = &plan->local;
+
 	return settle_defaults(plan, fault) &&
 		(strcmp(local->config, local->data) == 0 ||
 		 ha_bring_check(&(HaLocalPlaces){.data = local->data, .config = local->config, .programs = local->programs},
@@ -586,14 +593,14 @@ convert(Plan *plan, HaFault *fault)
 	if (given.restart && plan->running.port == 0 && !given.names_data && !by_patroni && !ha_local_is_member(local))
 		return ha_fault(fault, "name the running server with -D; or for this one, give --start instead of --restart",
 						"no server runs in \"%s\"", local->data);
-	if (!check_no_member(local, fault) || !ha_setup_begin(&before, local, fault))
+	if (!check_no_member(local, fault) || !check_state(plan, fault) || !ha_setup_begin(&before, local, fault))
 		return false;
 	if (plan->running.port != 0 && !by_patroni && (given.restart || given.dry_run))
 		ha_standbys_find(&plan->standbys, local);
 	plan->wishes.moves_command_line = given.restart && plan->running.port != 0 && !by_patroni &&
 		!ha_server_is_managed();
 	ok = ha_settings_gather(local, plan->wishes.moves_command_line, given.dry_run, ha_command_teller(), fault) &&
-		check_data(plan, fault) &&
+		check_settings(plan, fault) &&
 		(!by_patroni || ha_takeover_check(&takeover, local, &plan->control, plan->etcd_settings, fault)) &&
 		(given.dry_run ||
 		 ((!by_patroni || ha_takeover_await_expiry(&takeover, fault)) && stop_server(plan, fault) &&
@@ -639,7 +646,8 @@ make_member(Plan *plan, HaFault *fault)
 		return ha_local_open_plain(&plan->local, &places, fault) && convert(plan, fault);
 	if (!ha_local_open_new(&plan->local, &places, fault) || !ha_private_claim(plan->local.data, fault))
 		return false;
-	ok = run_initdb(&plan->local, fault) && ha_local_settle(&plan->local, &places, fault) && check_data(plan, fault);
+	ok = run_initdb(&plan->local, fault) && ha_local_settle(&plan->local, &places, fault) && check_state(plan, fault) &&
+		check_settings(plan, fault);
 	plan->wishes.statements = ok && ha_settings_can_preload(&plan->local, "pg_stat_statements");
 	ok = ok && write_all(plan, fault);
 	if (!ok)

@@ -215,8 +215,10 @@ refused('a failover while there is a leader', 1, 'is the leader: nothing has to 
 
 my $occupier = IO::Socket::INET->new(LocalAddr => '127.0.0.1', LocalPort => $free_port, Listen => 1) or die $!;
 my $began = time;
-refused('a port that is taken', 1, 'has ended: FATAL: +could not create any TCP/IP sockets', undef,
-	join_words(), '--start');
+refused('a port that is taken', 1, 'port \d+ is already in use', undef, join_words(), '--start');
+close $occupier;
+refused('a server that ends', 1, 'has ended: FATAL: .*nowhere', undef, join_words(),
+	qw(--set unix_socket_directories=/nowhere --start));
 cmp_ok(time - $began, '<', 60, 'and does not wait for a server that is gone');
 
 undef $cluster;
