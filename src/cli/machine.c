@@ -101,6 +101,7 @@ listed_servers(void)
 	glob_t found;
 
 	listed.count = 0;
+	listed.data_column = listed.log_column = 0; /* The columns move when a server's status changes. */
 	if (glob(ha_path("%s/*/*/postgresql.conf", configurations()).text, 0, NULL, &found) == 0)
 		(void) ha_process_run(&job, &end);
 	globfree(&found);
