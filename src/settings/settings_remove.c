@@ -12,6 +12,7 @@
 #include "pgtools/conffile.h"
 #include "common/files.h"
 #include "pgtools/login.h"
+#include "pgtools/pure/auth_rules.h"
 #include "pgtools/pure/ledger.h"
 
 #define CONF_BYTES_MAX ((size_t) 4 * 1024 * 1024)
@@ -180,6 +181,23 @@ close_hba(const HaLocal *local, HaFault *fault)
 							  HA_CONF_TOP, fault);
 }
 
+/* The rules stay in force with their marks too, so a failure here does not stop the removal. */
+static void
+keep_shared_rules(const HaLocal *local)
+{
+	for (HaAuthFileKind kind = 0; kind < HA_AUTH_FILE_KINDS; kind++)
+	{
+		char *text = ha_settings_read(local->config, ha_auth_rules_name(kind));
+
+		if (text != NULL && ha_auth_rules_has_marks(text))
+		{
+			ha_auth_rules_remove_marks(text);
+			(void) ha_files_edit(ha_path("%s/%s", local->config, ha_auth_rules_name(kind)).text, text, strlen(text));
+		}
+		free(text);
+	}
+}
+
 /* A member has ignored them. A copy obeys them: it may be a restore that is under way. */
 static bool
 drop_targets(const HaLocal *local, HaFault *fault)
@@ -237,6 +255,7 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 	/* The logins first: without the library nothing else keeps the members' roles out. */
 	if (!other_libraries(local, others, fault) || !close_hba(local, fault))
 		return false;
+	keep_shared_rules(local);
 	text = ha_files_read(path.text, CONF_BYTES_MAX, &size);
 	ledger = ha_files_read(ha_path("%s/" HA_LEDGER_FILE, local->data).text, HA_LEDGER_SIZE, NULL);
 	size += 6 * sizeof(others) + HA_LEDGER_SIZE;

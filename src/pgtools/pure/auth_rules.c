@@ -213,6 +213,21 @@ ha_auth_rules_merge(const char *file, const char *rules, char *merged)
 }
 
 void
+ha_auth_rules_remove_marks(char *file)
+{
+	const char *rest = file;
+
+	for (HaSpan line; ha_conf_next(&rest, &line);)
+	{
+		if (begins_with(line, SHARED_BEGIN) || begins_with(line, SHARED_END))
+			continue;
+		memmove(file, line.at, (size_t) (rest - line.at));
+		file += rest - line.at;
+	}
+	*file = '\0';
+}
+
+void
 ha_auth_rules_extract(const char *file, bool with_shared, char *copy)
 {
 	Part open = LOCAL;

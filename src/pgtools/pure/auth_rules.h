@@ -53,6 +53,9 @@ extern size_t ha_auth_rules_merged_size(const char *file);
  */
 extern bool ha_auth_rules_merge(const char *file, const char *rules, char *merged);
 
+/* This function takes the marks out, in place, so that the shared rules become the node's own. */
+extern void ha_auth_rules_remove_marks(char *file);
+
 /*
  * This function copies what a person has written: no marks, no rules of the members, no replaced rules, and no carriage
  * returns. `copy` needs two bytes more than the file is long.
