@@ -263,13 +263,26 @@ describe_program(HaUnit *unit, const char *description, const char *const *argum
 	return true;
 }
 
+/* A package has installed it, or the administrator has copied the one that comes with the source. */
+static bool
+has_usual_witness_unit(void)
+{
+	const char *file = HA_UNIT_FOLDER "/" HA_UNIT_WITNESS;
+	char *text = ha_files_read(file, HA_UNIT_TEXT_SIZE, NULL);
+	bool is_copy = text != NULL && ha_unit_directory_of(file).text[0] == '\0' &&
+		strstr(text, "pg_haops witness") != NULL;
+
+	free(text);
+	return is_copy || (!ha_files_exists(file) && is_packaged(HA_UNIT_WITNESS));
+}
+
 bool
 ha_unit_describe_witness(HaUnit *unit, const char *const *arguments, HaFault *fault)
 {
 	bool is_usual = strcmp(unit->directory.text, HA_WITNESS_STATE) == 0 && arguments[3] == NULL;
 
 	snprintf(unit->name, sizeof(unit->name), HA_UNIT_WITNESS);
-	if (is_usual && is_packaged(unit->name) && !ha_files_exists(HA_UNIT_FOLDER "/" HA_UNIT_WITNESS))
+	if (is_usual && has_usual_witness_unit())
 		return true;
 	if (!describe_program(unit, "Witness of a pg_haops cluster", arguments, fault))
 		return false;

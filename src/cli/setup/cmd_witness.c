@@ -41,6 +41,7 @@ static Options given;
 static char
 	own_host[HA_HOST_SIZE]; /* These two are of --peer. Without it they are empty, and a witness keeps its address. */
 static uint16_t own_port;
+static bool key_is_owners; /* Root does not trust the key file, so the service's account reads it. */
 
 static const HaOption known[] =
 	{{"data", HA_OPTION_TEXT, &given.state, "DIR", "state directory, created if missing; default:\n" HA_WITNESS_STATE,
@@ -162,7 +163,8 @@ become_owner(Options *options, HaFault *fault)
 static bool
 join_as_given(HaFault *fault)
 {
-	bool ok = join(&given, own_host, own_port != 0 ? own_port : HA_DEFAULTS_PEER_PORT, fault);
+	bool ok = (!key_is_owners || ha_local_read_key(given.key, given.read, fault)) &&
+		join(&given, own_host, own_port != 0 ? own_port : HA_DEFAULTS_PEER_PORT, fault);
 
 	if (given.read != NULL)
 		ha_key_wipe(given.read);
@@ -191,8 +193,9 @@ install_service(const HaCommand *asked_by)
 		return ha_command_misuse(asked_by, "--through and --key are needed");
 	given.key = is_new ? given.key : NULL;
 	given.read = is_new ? &key : NULL;
+	key_is_owners = is_new && ha_key_read(given.key, &key) == HA_KEY_OWNER;
 	if (!ha_unit_check_manager(&fault) || !ha_unit_describe_witness(&unit, arguments, &fault) ||
-		(is_new && !ha_local_read_key(given.key, &key, &fault)) ||
+		(is_new && !key_is_owners && !ha_local_read_key(given.key, &key, &fault)) ||
 		!ha_program_make_directory(&unit, is_usual ? HA_WITNESS_HOME : given.state, &fault))
 		return ha_command_fail(asked_by, &fault);
 	return ha_program_install(asked_by, &unit, join_as_given);
