@@ -30,7 +30,7 @@ static const struct
 	const char *other;
 	const char *name;
 	const char *command;
-} synonyms[] = {{"pgdata", "data"},
+} synonyms[] = {{"pgdata", "data", NULL},
 				{"state", "data", "witness"},
 				{"join", "through", "witness"},
 				{"join", "through", "backup-server"},
