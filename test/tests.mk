@@ -92,6 +92,10 @@ build/asan/unit/%.o: test/unit/%.c
 $(UNIT_PROGRAMS): %: %.o $(UNIT_SUPPORT_OBJS) build/asan/libhaops.a
 	$(ASAN_LINK) -lcmocka
 
+# The source that this test includes starts servers through their services.
+build/asan/unit/cli/test_launch: $(addprefix build/asan/cli/,command.o service/server.o service/unit.o \
+	service/unit_text.o)
+
 unit-programs: $(UNIT_PROGRAMS)
 check-unit: unit-programs
 	@test/check-unit $(UNIT_PROGRAMS)
