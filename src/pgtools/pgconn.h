@@ -122,9 +122,9 @@ typedef struct HaPgWatch
 {
 	struct pg_conn *conn;
 	int step;
-	int polling;	/* what libpq waits for while it connects */
-	HaUs asked_us;	/* monotonic: when the present step began */
-	HaUs answer_us; /* when the last answer came; 0 = there is none, and `fault` says why */
+	int polling;	  /* what libpq waits for while it connects */
+	HaUs asked_us;	  /* monotonic: when the present step began */
+	HaUs answer_us;	  /* when the last answer came; 0 = there is none, and `fault` says why */
 	PGresult *answer; /* The watch owns this result. */
 	HaFault fault;
 } HaPgWatch;

@@ -67,6 +67,7 @@
 
 PG_MODULE_MAGIC;
 
+/* NOLINTNEXTLINE(clang-diagnostic-reserved-identifier): PostgreSQL looks for this name. */
 extern PGDLLEXPORT void _PG_init(void);
 
 static const HaShmemPart *const shmem_parts[] = {
