@@ -92,14 +92,25 @@ status_valid(const HaStatus *status)
 }
 
 /* An older program, such as a backup server, would refuse these flags. It sees learners and a witness. */
+#define FLAGS_OF_PROTOCOL_3 ((uint32_t) (HA_MEMBER_NO_VOTE | HA_MEMBER_ARBITER))
+
 static void
 put_config(HaWriter *writer, const HaConfig *config)
 {
 	HaConfig shown = *config;
 
 	for (uint32_t i = 0; i < HA_MEMBERS_MAX && ha_before_protocol_3(writer->version); i++)
-		shown.member[i].flags &= ~(uint32_t) (HA_MEMBER_NO_VOTE | HA_MEMBER_ARBITER);
+		shown.member[i].flags &= ~FLAGS_OF_PROTOCOL_3;
 	ha_put_config(writer, &shown);
+}
+
+/* No release sends these flags in a status of an older protocol, so a status that has them is damaged. */
+static void
+get_config(HaReader *reader, HaConfig *config)
+{
+	ha_get_config(reader, config);
+	for (uint32_t i = 0; i < config->member_count && ha_before_protocol_3(reader->version); i++)
+		reader->bad |= (config->member[i].flags & FLAGS_OF_PROTOCOL_3) != 0;
 }
 
 void
@@ -195,7 +206,7 @@ ha_get_status(HaReader *reader, HaStatus *status)
 		ha_get_summary(reader, &status->summary[i]);
 	status->has_config = ha_get_bool(reader);
 	if (status->has_config)
-		ha_get_config(reader, &status->config);
+		get_config(reader, &status->config);
 	ha_get_history(reader, &status->history);
 	if (!ha_before_protocol_3(reader->version))
 	{

@@ -28,11 +28,12 @@
 static uint8_t frame[HA_FRAME_MAX];
 static uint8_t found[HA_FRAME_MAX];
 static HaWriter writer;
+static uint16_t protocol = 1;
 
 static HaWriter *
 begin(HaFrameType type)
 {
-	HaFrameHead head = {.version = 1, .type = (uint16_t) type, .system_id = 5, .to = 3};
+	HaFrameHead head = {.version = protocol, .type = (uint16_t) type, .system_id = 5, .to = 3};
 
 	head.cluster = sample_uuid(0xC1);
 	head.from = (HaIdentity){2, sample_uuid(2), 12};
@@ -50,7 +51,7 @@ finish(const char *name)
 	size_t length = ha_frame_end(&writer);
 
 	assert_true(length > 0);
-	snprintf(path, sizeof(path), "%s/%s", FOLDER, name);
+	snprintf(path, sizeof(path), "%s/%s%s", FOLDER, name, protocol == 3 ? "_protocol_3" : "");
 	if (wish != NULL && strcmp(wish, "write") == 0)
 	{
 		(void) mkdir(FOLDER, 0755);
@@ -176,12 +177,23 @@ test_requests(void **state)
 	finish("request_r");
 }
 
+/* Protocol 3 appends fields to these frames, which the fuzzer cannot reach from the seeds of protocol 1. */
+static void
+test_protocol_3(void **state)
+{
+	protocol = 3;
+	test_messages(state);
+	test_status(state);
+	test_events(state);
+	protocol = 1;
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_handshake), cmocka_unit_test(test_messages), cmocka_unit_test(test_status),
-		cmocka_unit_test(test_events),	  cmocka_unit_test(test_requests),
+		cmocka_unit_test(test_events),	  cmocka_unit_test(test_requests), cmocka_unit_test(test_protocol_3),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

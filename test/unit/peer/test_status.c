@@ -6,7 +6,6 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "common/pure/prng.h"
 #include "test/unit/support/sample.h"
 #include "peer/pure/frame.h"
 #include "peer/pure/status.h"
@@ -115,39 +114,49 @@ test_impossible_ones_are_not_written(void **state)
 #undef REFUSED
 }
 
-static void
-test_damage_is_seen_or_harmless(void **state)
+/* Flips each bit of a status in turn, and returns how many of the damaged ones were refused. */
+static uint32_t
+count_refused_flips(const HaStatus *status, uint16_t version)
 {
-	HaStatus status = sample_status();
 	HaStatus found;
 	HaWriter writer = ha_writer(bytes, sizeof(bytes));
-	HaPrng prng;
 	uint32_t refused = 0;
 
-	(void) state;
-	ha_put_status(&writer, &status);
-	ha_prng_seed(&prng, 2);
-	for (size_t at = 0; at < writer.used; at++)
+	writer.version = version;
+	ha_put_status(&writer, status);
+	for (size_t bit = 0; bit < writer.used * 8; bit++)
 	{
-		uint8_t was = bytes[at];
 		HaReader reader = ha_reader(bytes, writer.used);
+		HaWriter copy = ha_writer(again, sizeof(again));
 
-		bytes[at] = (uint8_t) (was ^ (1u << ha_prng_below(&prng, 8)));
+		reader.version = copy.version = version;
+		bytes[bit / 8] ^= (uint8_t) (1u << bit % 8);
 		ha_get_status(&reader, &found);
 		if (!ha_reader_done(&reader))
 			refused++;
 		else
 		{
-			HaWriter copy = ha_writer(again, sizeof(again));
-
 			ha_put_status(&copy, &found);
 			assert_false(copy.bad);
 			assert_int_equal(copy.used, writer.used);
 			assert_memory_equal(again, bytes, writer.used);
 		}
-		bytes[at] = was;
+		bytes[bit / 8] ^= (uint8_t) (1u << bit % 8);
 	}
-	assert_true(refused > 100);
+	return refused;
+}
+
+static void
+test_damage_is_seen_or_harmless(void **state)
+{
+	HaStatus status = sample_status();
+
+	(void) state;
+	assert_true(count_refused_flips(&status, 3) > 800);
+	sample_config(&status.config);
+	status.history = status.config.history;
+	for (uint16_t version = 1; version <= 3; version++)
+		assert_true(count_refused_flips(&status, version) > 800);
 }
 
 int
