@@ -18,6 +18,7 @@
 #include "status/pure/glossary.h"
 #include "fence/server/gate.h"
 #include "runtime/server/shmem.h"
+#include "status/pure/translation.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/formatting.h"
@@ -53,8 +54,10 @@ Datum
 ha_api_cluster_word(PG_FUNCTION_ARGS)
 {
 	const char *word = text_to_cstring(PG_GETARG_TEXT_PP(0));
+	HaLanguage language = language_arg(fcinfo, 1);
+	const char *known = ha_glossary_translate(word, language);
 
-	PG_RETURN_TEXT_P(cstring_to_text(ha_glossary_translate(word, language_arg(fcinfo, 1))));
+	PG_RETURN_TEXT_P(cstring_to_text(known != word ? known : ha_translated(word, language).text));
 }
 
 /* ---- Members ---- */
