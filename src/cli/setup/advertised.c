@@ -59,9 +59,9 @@ arrives(int listener, const char *option, const char *host, uint16_t port, HaFau
 		ha_socket_close(fd);
 	return arrived ||
 		ha_fault(fault,
-				 "check the address; NAT must forward the port for this machine's own connections too, or else use a "
-				 "host name that resolves to a local address here",
-				 "%s %s: a connection to %s port %u does not arrive at this machine", option, host, resolved.text,
+				 "check the address; behind NAT, forward the port also for connections from this machine, or use a "
+				 "host name that resolves to a local address on this machine",
+				 "%s %s: a test connection to %s port %u did not reach this machine", option, host, resolved.text,
 				 port);
 }
 
@@ -78,8 +78,8 @@ check_peer(const HaMember *member, const char *listen_address, HaFault *fault)
 		return ha_fault(fault, NULL, LISTEN_ADDRESS " %s", ha_address_error(listen_address));
 	listener = listen_on(host, port);
 	if (listener < 0)
-		return ha_fault(fault, "give a free port at an address of this machine; " NAT_HINT,
-						"%s %s port %u can't be listened on: %s", listen_address != NULL ? LISTEN_ADDRESS : "--peer",
+		return ha_fault(fault, "specify a free port on an address of this machine; " NAT_HINT,
+						"%s: could not listen on %s port %u: %s", listen_address != NULL ? LISTEN_ADDRESS : "--peer",
 						host, port, strerror(errno));
 	ok = arrives(listener, "--peer", member->peer_host, member->peer_port, fault);
 	ha_socket_close(listener);
@@ -112,7 +112,7 @@ check_web(const char *web, HaFault *fault)
 
 	if (!ha_address_split(web, host, &(uint16_t){0}) || !ha_address_can_change(host))
 		return true;
-	ha_command_say("--web has a host name, so its port is open on all addresses of this machine");
+	ha_command_say("--web specifies a host name, so the web port listens on all addresses of this machine");
 	return ha_resolver_lookup(host, &(HaHost){""}, fault) || ha_fault_prefix(fault, "--web: ");
 }
 
@@ -130,7 +130,7 @@ ha_advertised_check(const HaMember *member, HaSettingsWishes *wishes, bool here,
 			 translated && ha_address_is_foreign(member->sql_host, 0) ? "*" : ha_address_listen_host(member->sql_host));
 	wishes->sql_port = member->sql_port;
 	if (member->sql_port == member->peer_port && strcmp(member->sql_host, member->peer_host) == 0)
-		return ha_fault(fault, NULL, "--address and --peer name the same port: PostgreSQL and the peers need one each");
+		return ha_fault(fault, NULL, "--address and --peer must use different ports");
 	if (check_peer(member, listen_address, &why) && check_sql(member, wishes, &why) && check_web(wishes->web, &why))
 		return true;
 	/* Whoever has set up NAT may know better: it can work for the others, and not from here. */
@@ -153,7 +153,7 @@ ha_advertised_check_port(const HaSettingsWishes *wishes, int own_port, bool at_b
 	if (listener >= 0)
 		ha_socket_close(listener);
 	else if (port != own_port && errno == EADDRINUSE)
-		return ha_fault(fault, "stop what listens there, or give another port with --address",
+		return ha_fault(fault, "stop the program that uses the port, or specify another port with --address",
 						"port %u is already in use on this machine", port);
 	return !at_boot || ha_machine_check_port(port, fault);
 }
@@ -171,8 +171,8 @@ ha_advertised_confirm(HaContact *contact, const HaMember *member)
 			ha_set_has(leader.reaches, member->id) || !ha_process_pause(ASK_US))
 			return;
 	} while (ha_clock_now().mono_us < until_us);
-	ha_fault(&why, "check NAT, firewalls and, for a host name, what it resolves to on the other members",
-			 "the leader cannot connect to %s port %u, so %s could not take over", member->peer_host, member->peer_port,
-			 member->name);
+	ha_fault(&why, "check NAT and firewalls; for a host name, also check how the other members resolve it",
+			 "the leader cannot connect to %s port %u, so %s cannot become the leader in a failover", member->peer_host,
+			 member->peer_port, member->name);
 	ha_command_warn(&why);
 }

@@ -59,8 +59,8 @@ read_move(HaConfig *config, const char *word, char host[HA_HOST_SIZE], HaFault *
 	if (equals == NULL || (size_t) (equals - word) >= sizeof(name) || !ha_address_split(equals + 1, host, &port) ||
 		port != 1 || ha_address_is_any(host))
 	{
-		ha_fault(fault, "give a host name or IP address without a port: --member n1=10.0.0.1",
-				 "\"%.100s\" is no NAME=ADDRESS", word);
+		ha_fault(fault, "specify a host name or IP address without a port: --member n1=10.0.0.1",
+				 "\"%.100s\" is not of the form NAME=ADDRESS", word);
 		return NULL;
 	}
 	snprintf(name, sizeof(name), "%.*s", (int) (equals - word), word);
@@ -80,11 +80,13 @@ take(HaConfig *config, const HaOptionList *list, HaSet *moved, HaFault *fault)
 		if (member == NULL || !ha_resolver_lookup(host, &(HaHost){""}, fault))
 			return false;
 		if (list == &given.addresses && !has_data)
-			return ha_fault(fault, "use --member", "%s is a witness, and has no PostgreSQL", member->name);
+			return ha_fault(fault, "use --member", "%s is a witness, and has no PostgreSQL address", member->name);
 		if (list == &given.members && has_data && strcmp(member->sql_host, member->peer_host) != 0)
-			return ha_fault(fault, "say which of them moves: --address NAME=ADDRESS, --peer NAME=ADDRESS, or both",
-							"%s has two addresses: %s for its PostgreSQL, and %s for messages", member->name,
-							member->sql_host, member->peer_host);
+			return ha_fault(fault,
+							"specify which address changes: --address NAME=ADDRESS, --peer NAME=ADDRESS, or "
+							"both",
+							"%s has two addresses: %s for PostgreSQL, and %s for messages between members",
+							member->name, member->sql_host, member->peer_host);
 		*moved |= ha_set_of(member->id);
 		if (list != &given.addresses)
 			memcpy(member->peer_host, host, sizeof(host));
@@ -100,7 +102,7 @@ change(HaConfig *config, HaSet *moved, HaFault *fault)
 {
 	return take(config, &given.members, moved, fault) && take(config, &given.addresses, moved, fault) &&
 		take(config, &given.peers, moved, fault) &&
-		(ha_config_valid(config) || ha_fault(fault, NULL, "two members would have one address and port"));
+		(ha_config_valid(config) || ha_fault(fault, NULL, "two members would have the same address and port"));
 }
 
 static bool
@@ -122,15 +124,20 @@ is_found(HaReach *reach, const HaStatus *leader, const HaMember *next, HaFault *
 
 	if (ha_contact_member(&reach->contact, next, &there, HA_CONTACT_ONE_US, &ignored))
 		return strcmp(next->sql_host, present->sql_host) == 0 || lets_in(reach, next) || !lets_in(reach, present) ||
-			ha_fault(fault, "check the address; to move a server that listens on the old one only, stop it first",
-					 "the PostgreSQL of %s answers at %s, and not at %s", next->name, present->sql_host,
-					 next->sql_host);
+			ha_fault(fault,
+					 "check the new address; if the server listens only on the old address, stop the server "
+					 "first",
+					 "PostgreSQL on %s accepts connections at the old address %s, but not at the new address %s",
+					 next->name, present->sql_host, next->sql_host);
 	if (next->id == leader->id)
-		return ha_fault(fault, "to move the leader, run pg_haops switchover first",
-						"%s leads, and does not answer at %s", next->name, next->peer_host);
+		return ha_fault(fault, "to change the leader's address, run pg_haops switchover first",
+						"%s is the leader, and does not answer at the new address %s", next->name, next->peer_host);
 	return !ha_contact_member(&reach->contact, present, &there, HA_CONTACT_ONE_US, &ignored) ||
-		ha_fault(fault, "check the address; to move a member that listens on the old one only, stop it first",
-				 "%s answers at %s, and not at %s", next->name, present->peer_host, next->peer_host);
+		ha_fault(fault,
+				 "check the new address; if the member listens only on the old address, stop the member "
+				 "first",
+				 "%s answers at the old address %s, but not at the new address %s", next->name, present->peer_host,
+				 next->peer_host);
 }
 
 static bool
@@ -193,7 +200,8 @@ change_state(HaReach *reach, bool led, HaFault *fault)
 	bool ok;
 
 	if (self == NULL || (self->flags & HA_MEMBER_DATA) == 0)
-		return ha_fault(fault, NULL, "a witness hears of new addresses from the members with data");
+		return ha_fault(fault, "run this command on a data node; a witness learns new addresses from the data nodes",
+						"this member is not a data node of the cluster");
 	if (!ha_local_open(&local, &reach->places, fault))
 		return false;
 	error = ha_store_open(&store, local.state, NULL);
@@ -202,8 +210,9 @@ change_state(HaReach *reach, bool led, HaFault *fault)
 	hard = store.hard;
 	ok = change(&hard.config, &moved, fault) && (led || note_moves(&local, &hard.config, moved, fault)) &&
 		(led || ha_moved_add(local.state, &hard, moved) ||
-		 ha_fault(fault, NULL, "\"%s\" can't be written to: %s", local.state, strerror(errno))) &&
-		(ha_seal_make(&reach->contact.key, &hard.config) || ha_fault(fault, NULL, "OpenSSL fails")) &&
+		 ha_fault(fault, NULL, "could not write to \"%s\": %s", local.state, strerror(errno))) &&
+		(ha_seal_make(&reach->contact.key, &hard.config) ||
+		 ha_fault(fault, NULL, "could not sign the cluster configuration: OpenSSL failed")) &&
 		ha_settings_move_address(&local, self, ha_config_member(&hard.config, hard.id), ha_command_teller(), fault);
 	if (ok)
 		error = ha_store_save(&store, &hard);
@@ -225,25 +234,27 @@ ha_cmd_address(int argc, char **argv)
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
 	if (given.members.count + given.addresses.count + given.peers.count == 0)
-		return ha_command_misuse(&command, "--member is missing");
+		return ha_command_misuse(&command, "specify --member, --address or --peer");
 	if (!ha_reach_open(&given.reach, &command, &code))
 		return code;
 	led = ha_contact_leader(&given.reach.contact, &leader, NULL, LEADER_US, &fault);
 	ok = !led || tell_leader(&given.reach, &leader, &fault);
 	if (ok && led)
-		printf("the cluster knows the new addresses\n");
+		printf("the new addresses are saved in the cluster configuration\n");
 	stopped = ok && given.reach.is_local && !ha_pgdata_in_use(given.reach.local.data, &(pid_t){0});
 	if (stopped)
 		ok = change_state(&given.reach, led, &fault);
 	if (ok && stopped)
-		printf("this member knows them, and can be started\n");
+		printf("the new addresses are saved on this member, which can now be started\n");
 	if (ok && stopped && !led)
-		printf("no member leads: say it on the other machines with data, too, while their servers are stopped\n");
+		printf("the cluster has no leader: run the same command on every other data node while its server is "
+			   "stopped\n");
 	else if (ok && !stopped && led)
-		printf("listen_addresses must allow them: say this on each member that moves, too, while it is stopped\n");
+		printf("to update listen_addresses, also run this command on each member whose address changes, while that "
+			   "member is stopped\n");
 	else if (ok && !led)
 		ok = ha_fault(&fault, "stop all members, and run this command on each data node",
-					  "no member leads, and this one can't change the configuration while it runs");
+					  "cannot change addresses on a running member while the cluster has no leader");
 	ha_reach_close(&given.reach);
 	return ok ? HA_EXIT_OK : ha_command_fail(&command, &fault);
 }

@@ -81,45 +81,62 @@ static const HaOption options[] =
 	 {"cluster", HA_OPTION_TEXT, &given.cluster, "NAME", "the cluster's name; default: cluster_name, or " USUAL_CLUSTER,
 	  0, 0},
 	 {"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
-	  "address of PostgreSQL for clients and members; default:\n"
-	  "the one that the standbys use, or this machine's only\none, with the server's port",
+	  "address of PostgreSQL for clients and members;\n"
+	  "default: the address that the standbys use, or this\n"
+	  "machine's only address, with the server's port",
 	  0, 0},
 	 {"peer", HA_OPTION_TEXT, &given.peer, "HOST[:PORT]",
-	  "address for messages between members;\ndefault: that address, with its port plus 2000", 0, 0},
+	  "address for messages between members;\n"
+	  "default: --address, with its port plus 2000",
+	  0, 0},
 	 {"web", HA_OPTION_TEXT, &given.web, "HOST:PORT", "address for health checks and metrics", 0, 0},
 	 {"initdb", HA_OPTION_FLAG, &given.initdb, NULL,
 	  "create the data directory, with checksums, and\npreload pg_stat_statements if it is installed", 0, 0},
 	 {"initdb-option", HA_OPTION_LIST, &given.initdb_options, "OPTION", "an option for initdb; can be repeated", 0, 0},
 	 {"sync", HA_OPTION_NUMBER, &given.sync, "K",
-	  "synchronous mode: commits wait for K standbys, as soon as\nthere are some; default 0, asynchronous", 0,
-	  HA_MEMBERS_MAX - 1},
+	  "synchronous mode: commits wait for K standbys, once\n"
+	  "standbys have joined; default: 0 (asynchronous)",
+	  0, HA_MEMBERS_MAX - 1},
 	 {"set", HA_OPTION_LIST, &given.settings, "NAME=VALUE", "a setting for postgresql.conf; can be repeated", 0, 0},
-	 {"network", HA_OPTION_TEXT, &given.network, "CIDR", "comma-separated networks of the members (all)", 0, 0},
+	 {"network", HA_OPTION_TEXT, &given.network, "CIDR",
+	  "comma-separated networks from which members can\n"
+	  "log in; default: all",
+	  0, 0},
 	 {"no-tls", HA_OPTION_FLAG, &given.no_tls, NULL,
-	  "replicate without TLS; only for a network that is\nencrypted itself, such as WireGuard", 0, 0},
-	 {"key", HA_OPTION_TEXT, &given.places.key, "FILE", "use this key instead of a new one", 0, 0},
+	  "replicate without TLS; only for a network that is\n"
+	  "already encrypted, such as WireGuard",
+	  0, 0},
+	 {"key", HA_OPTION_TEXT, &given.places.key, "FILE", "use this cluster key instead of generating a key", 0, 0},
 	 {"lose-unlogged", HA_OPTION_FLAG, &given.lose_unlogged, NULL,
 	  "proceed even if unlogged tables have rows:\nevery change of leader empties them", 0, 0},
-	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "only show changes and problems; the server may be running", 0,
-	  0},
-	 {"start", HA_OPTION_FLAG, &given.start, NULL, "start the server, and wait until it leads", 0, 0},
-	 {"restart", HA_OPTION_FLAG, &given.restart, NULL, "stop the server if it runs, and start it as a member", 0, 0},
-	 {"service", HA_OPTION_FLAG, &given.service, NULL, "as root: let systemd start it now, at boot, and after\na crash",
+	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL,
+	  "show the planned changes and any problems, but\n"
+	  "change nothing; the server may be running",
+	  0, 0},
+	 {"start", HA_OPTION_FLAG, &given.start, NULL, "start the server, and wait until it is the leader", 0, 0},
+	 {"restart", HA_OPTION_FLAG, &given.restart, NULL,
+	  "stop the server if it is running, and start it as\n"
+	  "a member",
+	  0, 0},
+	 {"service", HA_OPTION_FLAG, &given.service, NULL,
+	  "let systemd start the server now, at boot, and\n"
+	  "after a crash; requires root",
 	  0, 0},
 	 {"log", HA_OPTION_TEXT, &given.log, "FILE", "with --start: log file of the server", 0, 0},
 	 {"config", HA_OPTION_TEXT, &given.places.config, "DIR", "directory of postgresql.conf, if not the data directory",
 	  0, 0},
 	 {"programs", HA_OPTION_TEXT, &given.places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {"from-patroni", HA_OPTION_TEXT, &takeover.scope, "SCOPE",
-	  "with --etcd: take over this Patroni cluster, on its\nprimary; begin with --dry-run", 0, 0},
+	  "take over this Patroni cluster; requires --etcd;\n"
+	  "run on the primary, first with --dry-run",
+	  0, 0},
 	 HA_ETCD_OPTIONS_AND_END(given.etcd)};
 
-static const HaCommand command =
-	{"create", "[OPTION]...",
-	 "Creates a cluster. Its first member is a new data directory (--initdb), or an existing\n"
-	 "primary, whose standbys keep replaying. It prints the commands for the other machines.\n"
-	 "If anything is wrong, nothing is changed.",
-	 options, false};
+static const HaCommand command = {"create", "[OPTION]...",
+								  "Creates a cluster. The first member is a new data directory (--initdb), or an\n"
+								  "existing primary, whose standbys continue to replicate. Prints the commands to\n"
+								  "run on the other machines. If a check fails, nothing is changed.",
+								  options, false};
 
 /* ---- What was given ---- */
 
@@ -165,7 +182,8 @@ read_patroni(HaFault *fault)
 	}
 	given.start = given.restart = true;
 	return (given.name != NULL && given.address != NULL && given.peer != NULL) ||
-		ha_fault(fault, "give --name, --address and --peer", "etcd no longer says which of Patroni's members leads");
+		ha_fault(fault, "specify --name, --address and --peer, as printed by --dry-run",
+				 "could not find Patroni's leader in etcd");
 }
 
 static bool
@@ -183,11 +201,11 @@ read_etcd(Plan *plan, HaExit *code)
 
 	given.with_etcd = ha_etcd_options_settle(&given.etcd);
 	if ((given.with_etcd || takeover.scope != NULL) && given.etcd.value[HA_ETCD_ENDPOINTS] == NULL)
-		*code = ha_command_misuse(&command, "--etcd is needed with these options");
+		*code = ha_command_misuse(&command, "--from-patroni and the other etcd options require --etcd");
 	else if (takeover.scope == NULL)
 		return true;
 	else if (given.initdb)
-		*code = ha_command_misuse(&command, "--from-patroni keeps the data: it goes without --initdb");
+		*code = ha_command_misuse(&command, "--from-patroni cannot be used with --initdb");
 	else if (ha_reach_locate(&given.places, &command, code))
 		*code = become_owner(plan, &fault) && read_patroni(&fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
 	return *code == HA_EXIT_OK;
@@ -200,15 +218,15 @@ check_names(HaExit *code)
 	given.name = given.name != NULL ? given.name : ha_defaults_name();
 	given.start = given.start || given.restart || given.service;
 	if (given.with_etcd && given.cluster == NULL)
-		ha_command_misuse(&command, "--cluster is needed with --etcd, where other clusters may be");
+		ha_command_misuse(&command, "--etcd requires --cluster, because several clusters can share one etcd");
 	else if (given.dry_run && given.initdb)
-		ha_command_misuse(&command, "--dry-run looks at a server that is there: it goes without --initdb");
+		ha_command_misuse(&command, "--dry-run checks an existing server, and cannot be used with --initdb");
 	else if (!ha_name_valid(given.name) || (given.cluster != NULL && !ha_name_valid(given.cluster)))
 		ha_command_misuse(&command,
 						  "\"%.40s\" is not a valid name: use 1 to 31 letters, digits, - or _, and do not begin with -",
 						  ha_name_valid(given.name) ? given.cluster : given.name);
 	else if (given.with_etcd && strcmp(given.name, HA_ETCD_MEMBER) == 0)
-		ha_command_misuse(&command, "the name \"" HA_ETCD_MEMBER "\" is taken by the arbiter");
+		ha_command_misuse(&command, "the member name \"" HA_ETCD_MEMBER "\" is reserved for the etcd arbiter");
 	else
 		return takeover.scope != NULL || ha_reach_locate(&given.places, &command, code);
 	return false;
@@ -277,7 +295,7 @@ run_initdb(const HaLocal *local, HaFault *fault)
 	if (ha_files_path(program, local->programs, "initdb") && ha_process_run(&job, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
-	return ha_fault(fault, NULL, "the data directory can't be made: initdb %s", why);
+	return ha_fault(fault, NULL, "could not create the data directory: initdb %s", why);
 }
 
 /* A table's init fork is empty; that of an index or a sequence is not. */
@@ -313,17 +331,22 @@ check_losses(Plan *plan, HaFault *fault)
 	if (!ha_pgdata_setting(local->programs, local->config, "synchronous_standby_names", value, fault))
 		return false;
 	if (value[0] != '\0' && given.sync < 0)
-		return ha_fault(fault, "give --sync K for K synchronous standbys among the members, or --sync 0 for none",
-						"it has synchronous_standby_names, which the cluster will replace");
+		return ha_fault(fault,
+						"specify --sync K to make commits wait for K standbys, or --sync 0 for asynchronous "
+						"mode",
+						"synchronous_standby_names is set, but pg_haops will manage this setting");
 	if (!ha_pgdata_setting(local->programs, local->config, "archive_cleanup_command", value, fault))
 		return false;
 	if (value[0] != '\0')
 		return ha_fault(
 			fault, "remove archive_cleanup_command from the configuration",
-			"it has an archive_cleanup_command: a primary ignores that, but every standby would empty the archive");
+			"archive_cleanup_command is set: a primary ignores it, but every standby would delete WAL from the "
+			"archive");
 	if (!given.lose_unlogged && count_unlogged(local->data, true) > 0)
-		return ha_fault(fault, "make them LOGGED or dump them (pg_class.relpersistence = 'u'), or give --lose-unlogged",
-						"it has unlogged tables with rows; " HA_UNLOGGED_WARNING);
+		return ha_fault(fault,
+						"set these tables (pg_class.relpersistence = 'u') to LOGGED or dump them, or "
+						"specify --lose-unlogged",
+						"the server has unlogged tables that contain rows; " HA_UNLOGGED_WARNING);
 	if (!ha_pgdata_setting(local->programs, local->config, "max_slot_wal_keep_size", value, fault))
 		return false;
 	plan->slots_unlimited = !given.initdb && strcmp(value, "-1") == 0;
@@ -335,7 +358,9 @@ warn_of_manager(const char *manager, const char *sign)
 {
 	HaFault warning;
 
-	ha_fault(&warning, "stop and disable it on all nodes first: two failover managers can leave two primaries",
+	ha_fault(&warning,
+			 "stop and disable that failover manager on all nodes first, because two managers can "
+			 "promote two primaries",
 			 "%s seems to manage this server: %s", manager, sign);
 	ha_command_warn(&warning);
 }
@@ -348,14 +373,14 @@ look_for_managers(const HaLocal *local)
 	glob_t slots = {0};
 
 	if (ha_files_exists(ha_path("%s/patroni.dynamic.json", local->data).text))
-		warn_of_manager("Patroni", "the data directory has patroni.dynamic.json");
+		warn_of_manager("Patroni", "the data directory contains patroni.dynamic.json");
 	else if (ha_files_exists(ha_path("%s/postgresql.base.conf", local->config).text))
-		warn_of_manager("Patroni", "there is a postgresql.base.conf");
+		warn_of_manager("Patroni", "the configuration directory contains postgresql.base.conf");
 	if (glob(ha_path("%s/pg_replslot/repmgr_slot_*", local->data).text, GLOB_NOSORT, NULL, &slots) == 0)
-		warn_of_manager("repmgr", "it has a replication slot of repmgr");
+		warn_of_manager("repmgr", "a replication slot named repmgr_slot_* exists");
 	else if (ha_pgdata_setting(local->programs, local->config, "shared_preload_libraries", libraries, &(HaFault){0}) &&
 			 strstr(libraries, "repmgr") != NULL)
-		warn_of_manager("repmgr", "it is in shared_preload_libraries");
+		warn_of_manager("repmgr", "shared_preload_libraries contains repmgr");
 	globfree(&slots);
 }
 
@@ -392,8 +417,8 @@ settle_defaults(Plan *plan, HaFault *fault)
 	member->sql_port = member->sql_port == HA_DEFAULTS_NO_PORT ? (uint16_t) port : member->sql_port;
 	ha_defaults_complete_peer(member);
 	if (given.address == NULL || given.peer == NULL)
-		ha_command_say("%s of the cluster %s has its data in \"%s\", and is at %s port %u, with the peer port %u",
-					   member->name, given.cluster, local->data, member->sql_host, member->sql_port, member->peer_port);
+		ha_command_say("member %s of cluster %s: data directory \"%s\", address %s port %u, peer port %u", member->name,
+					   given.cluster, local->data, member->sql_host, member->sql_port, member->peer_port);
 	return ha_advertised_check(member, &plan->wishes, given.start, fault) &&
 		(!given.start || ha_advertised_check_port(&plan->wishes, plan->running.port, given.service, fault));
 }
@@ -410,8 +435,8 @@ check_no_member(const HaLocal *local, HaFault *fault)
 {
 	if (ha_local_is_member(local) && !ha_files_exists(local->state) &&
 		ha_files_exists(ha_path("%s/backup_label", local->data).text))
-		return ha_fault(fault, "start it as a standalone server, then stop it with pg_ctl stop -m fast",
-						"\"%s\" is a base backup of a member, and has never run", local->data);
+		return ha_fault(fault, "start the backup as a standalone server, then stop it with pg_ctl stop -m fast",
+						"\"%s\" is a base backup of a member, and has never been started", local->data);
 	if (ha_local_is_member(local))
 		return ha_fault(fault,
 						"after the member has left its cluster, or if the cluster is gone, run pg_haops uninstall",
@@ -430,16 +455,18 @@ check_state(Plan *plan, HaFault *fault)
 	if (!given.initdb && takeover.scope == NULL)
 		look_for_managers(local);
 	if (!may_run && ha_pgdata_in_use(local->data, &pid))
-		return ha_fault(fault, "add --restart, or stop it first", "a server (process %d) runs in \"%s\"", (int) pid,
-						local->data);
+		return ha_fault(fault, "add --restart, or stop the server first", "a server (process %d) is running in \"%s\"",
+						(int) pid, local->data);
 	if (!ha_pgdata_control(local->programs, local->data, &plan->control, fault))
 		return false;
 	if (plan->control.state == HA_CONTROL_SHUT_DOWN_STANDBY || plan->control.state == HA_CONTROL_FOLLOWING)
-		return ha_fault(fault, "create the cluster on the primary, and let standbys join; if none is left, promote it",
+		return ha_fault(fault,
+						"run pg_haops create on the primary, then pg_haops join on each standby; if the "
+						"primary is lost, promote this standby first",
 						"\"%s\" is a standby", local->data);
 	if (plan->control.state != HA_CONTROL_SHUT_DOWN && !may_run)
-		return ha_fault(fault, "start it, and stop it with pg_ctl stop -m fast",
-						"\"%s\" was not shut down cleanly: it is \"%s\"", local->data, plan->control.state_text);
+		return ha_fault(fault, "start the server, then stop it with pg_ctl stop -m fast",
+						"\"%s\" was not shut down cleanly: its state is \"%s\"", local->data, plan->control.state_text);
 	return true;
 }
 
@@ -466,7 +493,7 @@ make_key(Plan *plan, HaFault *fault)
 	if (given.places.key != NULL)
 		return true;
 	if (!ha_mac_random(plan->key.byte, sizeof(plan->key.byte)))
-		return ha_fault(fault, NULL, "the operating system gave no random numbers");
+		return ha_fault(fault, NULL, "could not generate random numbers");
 	plan->key.byte[0] &= 0xFE; /* the first key belongs to the first role (pgtools/login.h) */
 	if (given.no_tls)
 		ha_login_mark_no_tls(&plan->key);
@@ -483,7 +510,7 @@ make_hard(Plan *plan, HaHard *hard, HaFault *fault)
 	memset(hard, 0, sizeof(*hard));
 	if (!ha_mac_random(&hard->cluster, sizeof(hard->cluster)) ||
 		!ha_mac_random(&plan->member.incarnation, sizeof(plan->member.incarnation)))
-		return ha_fault(fault, NULL, "the operating system gave no random numbers");
+		return ha_fault(fault, NULL, "could not generate random numbers");
 	hard->system_id = plan->control.system_id;
 	hard->id = plan->member.id;
 	hard->incarnation = plan->member.incarnation;
@@ -554,8 +581,9 @@ write_all(Plan *plan, HaFault *fault)
 		choose_sockets(plan, fault) && ha_settings_write(&plan->local, &plan->control, &plan->wishes, fault) &&
 		ha_settings_end_silence(&plan->local, false, false, fault) &&
 		ha_settings_try_start(&plan->local,
-							  given.no_tls ? "as a member, the server would not start" :
-											 "as a member, with ssl on, the server would not start",
+							  given.no_tls ? "the server would not start with the settings of a member" :
+											 "the server would not start with the settings of a member, which "
+											 "include ssl = on",
 							  "fix that setting, and try again", fault) &&
 		ha_stamps_keep(plan->local.data, plan->local.major, HA_STAMPS_TAKE, fault) &&
 		(!given.with_etcd || write_etcd(plan, &hard, fault)) && ha_setup_state(&plan->local, &hard, fault);
@@ -577,7 +605,8 @@ stop_server(Plan *plan, HaFault *fault)
 		(ha_running_stop(&plan->running, fault) &&
 		 ha_pgdata_control(local->programs, local->data, &plan->control, fault) &&
 		 (plan->control.state == HA_CONTROL_SHUT_DOWN ||
-		  ha_fault(fault, "try again when it has recovered", "the server was not shut down cleanly")));
+		  ha_fault(fault, "try again when the server has finished crash recovery",
+				   "the server was not shut down cleanly")));
 }
 
 /* The settings are gathered first, so that the checks see what the member will have. */
@@ -591,8 +620,10 @@ convert(Plan *plan, HaFault *fault)
 
 	ha_running_look(&plan->running, local, given.log);
 	if (given.restart && plan->running.port == 0 && !given.names_data && !by_patroni && !ha_local_is_member(local))
-		return ha_fault(fault, "name the running server with -D; or for this one, give --start instead of --restart",
-						"no server runs in \"%s\"", local->data);
+		return ha_fault(fault,
+						"specify the running server's data directory with -D; to use this directory, "
+						"replace --restart with --start",
+						"no server is running in \"%s\"", local->data);
 	if (!check_no_member(local, fault) || !check_state(plan, fault) || !ha_setup_begin(&before, local, fault))
 		return false;
 	if (plan->running.port != 0 && !by_patroni && (given.restart || given.dry_run))
@@ -632,8 +663,8 @@ make_member(Plan *plan, HaFault *fault)
 	bool ok;
 
 	if (given.places.key != NULL && ha_login_uses_tls(&plan->key) == given.no_tls)
-		return ha_fault(fault, "omit --key to get a new one", "that key is for a cluster %s --no-tls",
-						given.no_tls ? "without" : "with");
+		return ha_fault(fault, "omit --key to generate a new key",
+						"the key belongs to a cluster that was created %s --no-tls", given.no_tls ? "without" : "with");
 	if (!ha_settings_try_wishes(places.programs, &(HaSettingsWishes){.no_tls = given.no_tls}, fault))
 		return false;
 	if (given.with_etcd &&
@@ -669,8 +700,8 @@ tell_unchecked_archive(const Plan *plan)
 	if (ha_pgdata_setting(local->programs, local->config, "archive_mode", mode, &ignored) && strcmp(mode, "off") != 0 &&
 		ha_pgdata_setting(local->programs, local->config, "restore_command", restore, &ignored) && restore[0] == '\0')
 		ha_command_say(
-			"without restore_command the archive could not be checked: if a restore test has left %08X.history "
-			"there, move the files of that timeline away, or archiving will stop",
+			"could not check the archive, because restore_command is not set; if the archive contains %08X.history "
+			"from a restore test, move the files of that timeline out of the archive, or archiving will stop",
 			(unsigned) ha_pgdata_tli_max(local->data, ha_pgdata_control_tli(&plan->control)) + 1);
 }
 
@@ -688,15 +719,18 @@ tell_settings(const Plan *plan)
 	if (plan->slots_unlimited &&
 		ha_pgdata_setting_number(local->programs, local->config, "max_slot_wal_keep_size", &limit_mb, &ignored) &&
 		limit_mb >= 0)
-		ha_command_say("max_slot_wal_keep_size is %ld MB now: a slot that is further behind is lost, yours too",
+		ha_command_say("max_slot_wal_keep_size is now %ld MB: any replication slot that falls further behind is "
+					   "invalidated, including your own slots",
 					   limit_mb);
 	if (altered != NULL && strstr(altered, HA_SETTINGS_NO_ARCHIVE) != NULL)
-		ha_command_say("ALTER SYSTEM has archive_mode off, as in every copy of a member: give it an archive of its own "
-					   "(archive_command or pg_haops.archive_command, and restore_command), and only then turn it on");
+		ha_command_say("archive_mode is off in postgresql.auto.conf, as in every copy of a member; configure a "
+					   "separate archive for this cluster (archive_command or pg_haops.archive_command, and "
+					   "restore_command) before you turn archive_mode on");
 	if (altered != NULL && strstr(altered, HA_SETTINGS_NO_SUBSCRIBER) != NULL)
-		ha_command_say("ALTER SYSTEM has max_logical_replication_workers 0: no subscription runs until you reset that");
+		ha_command_say("subscriptions are disabled in postgresql.auto.conf; to enable them, run ALTER SYSTEM RESET "
+					   "max_logical_replication_workers, and restart the server");
 	if (given.sync > 0 && plan->standbys.count > 0)
-		ha_command_say("commits wait for no standby until the first one has joined");
+		ha_command_say("commits are not synchronous until the first standby has joined");
 	if (count_unlogged(local->data, false) > 0)
 		ha_command_say(HA_UNLOGGED_WARNING);
 	free(altered);
@@ -738,9 +772,10 @@ tell_plan(const Plan *plan)
 			ha_settings_tell_last_start(&plan->local, ha_command_teller());
 		tell_unchecked_archive(plan);
 		for (int i = 0; i < plan->standbys.count; i++)
-			printf("the standby at %s keeps replaying, and can join without a copy\n", plan->standbys.host[i]);
-		printf("nothing was found in the way; run this %swithout --dry-run\n",
-			   plan->running.port != 0 ? "with --restart, and " : "");
+			printf("the standby at %s will continue to replicate, and can join without a new copy\n",
+				   plan->standbys.host[i]);
+		printf("no problems found; to create the cluster, run this command %swithout --dry-run\n",
+			   plan->running.port != 0 ? "with --restart and " : "");
 	}
 	if (takeover.scope != NULL || plan->standbys.count > 0)
 		tell_commands(plan);
@@ -765,7 +800,7 @@ ha_cmd_create(int argc, char **argv)
 	}
 	if (given.dry_run)
 		return tell_plan(&plan);
-	ha_command_say("\"%s\" is the first member of the cluster %s; its key is in \"%s\"", plan.member.name,
+	ha_command_say("\"%s\" is the first member of cluster %s; the cluster key is in \"%s\"", plan.member.name,
 				   given.cluster, plan.local.key_file);
 	tell_settings(&plan);
 	code = given.start ? start_it(&plan) : HA_EXIT_OK;
@@ -773,12 +808,12 @@ ha_cmd_create(int argc, char **argv)
 	if (code != HA_EXIT_OK)
 		return code;
 	if (given.start)
-		ha_command_say("it leads and takes writes");
+		ha_command_say("this member is the leader and accepts writes");
 	else
-		ha_command_say("start the server as usual; it takes writes as soon as it leads");
+		ha_command_say("start the server as usual; it will accept writes as soon as it becomes the leader");
 	if (given.start && !given.service)
 		ha_server_tell_unmanaged(&plan.local);
-	ha_command_say("CREATE EXTENSION pg_haops adds views and alerts");
+	ha_command_say("to add views and alerts, run CREATE EXTENSION pg_haops");
 	tell_commands(&plan);
 	return HA_EXIT_OK;
 }

@@ -65,7 +65,7 @@ find_leader(HaFault *fault)
 			return ha_fault(fault, HA_VERSIONS_MIXED_HINT, "%s runs pg_haops %s, but this program is " HA_VERSION,
 							member->name, version);
 		if (version[0] == '\0' && (member->flags & HA_MEMBER_DATA) != 0 && leader.outdated_databases > 0)
-			return ha_fault(fault, "start it, then run pg_haops upgrade",
+			return ha_fault(fault, "start that member, then run pg_haops upgrade",
 							"%s does not answer, and may run an older version", member->name);
 	}
 	return true;
@@ -85,14 +85,16 @@ install(HaFault *fault)
 	if (facts[IS_STANDBY] == 't')
 		return ha_fault(fault, "run this on the primary", "the server is a standby");
 	if (reach.is_standalone && facts[IS_SUPERUSER] != 't')
-		return ha_fault(fault, "name one in PGUSER", "only a superuser can create the extension");
+		return ha_fault(fault, "set PGUSER to a superuser", "only a superuser can create the extension");
 	if (!ha_versions_visit_databases(&reach, &leader, HA_EXTENSION_INSTALL, report_database, &failures, fault))
 		return false;
 	if (facts[HAS_STATEMENTS] != 't')
 		ha_command_say(
-			"to see statements, add pg_stat_statements to shared_preload_libraries, restart, and run this again");
+			"for statement statistics, add pg_stat_statements to shared_preload_libraries, restart the server, and "
+			"run this command again");
 	return failures == 0 ||
-		ha_fault(fault, "fix the cause shown above, then run this again", "databases that failed: %d", failures);
+		ha_fault(fault, "fix the cause shown above, then run this again",
+				 "could not install the extension in %d database(s)", failures);
 }
 
 int

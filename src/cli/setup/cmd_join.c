@@ -19,34 +19,55 @@ static HaJoinGiven given = {.priority = -1};
 
 static const HaOption options[] = {
 	{"data", HA_OPTION_TEXT, &given.places.data, "DIR",
-	 "data directory: missing, empty, or a standby's;\ndefault: this machine's server", 0, 0},
+	 "data directory: new, empty, or that of a standby;\n"
+	 "default: this machine's server",
+	 0, 0},
 	{"name", HA_OPTION_TEXT, &given.name, "NAME",
 	 "the member's name: up to 31 letters, digits, - or _;\ndefault: the host name", 0, 0},
 	{"key", HA_OPTION_TEXT, &given.places.key, "FILE", "the cluster's key file; copied into the state directory", 0, 0},
 	{"through", HA_OPTION_TEXT, &given.through, "HOST[:PORT]", "peer address of any member; default port: 7432", 0, 0},
 	{"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
-	 "address of PostgreSQL for clients and members; default:\n"
-	 "the one that leads to that member, with the port of the\nold server, or else of the leader",
+	 "address of PostgreSQL for clients and members;\n"
+	 "default: the local address that reaches the leader,\n"
+	 "with the existing server's port, or the leader's",
 	 0, 0},
 	{"peer", HA_OPTION_TEXT, &given.peer, "HOST[:PORT]",
-	 "address for messages between members;\ndefault: that address, with its port plus 2000", 0, 0},
+	 "address for messages between members;\n"
+	 "default: --address, with its port plus 2000",
+	 0, 0},
 	{"web", HA_OPTION_TEXT, &given.web, "HOST:PORT",
 	 "address for health checks and metrics;\ndefault: as on the leader, at this member's address", 0, 0},
-	{"adopt", HA_OPTION_FLAG, &given.adopt, NULL, "never copy; this is the default for a standby", 0, 0},
+	{"adopt", HA_OPTION_FLAG, &given.adopt, NULL,
+	 "use the existing standby's data, and never copy the\n"
+	 "leader; the default if DIR contains a standby",
+	 0, 0},
 	{"replace", HA_OPTION_FLAG, &given.replace, NULL,
 	 "move an existing data directory to DIR.before-join;\nstops its server if pg_lsclusters lists it", 0, 0},
-	{"priority", HA_OPTION_NUMBER, &given.priority, "N", "preference as a leader, higher first; 0 = never (100)", 0,
-	 1000},
-	{"no-vote", HA_OPTION_FLAG, &given.no_vote, NULL, "do not count for a majority, and never be elected", 0, 0},
+	{"priority", HA_OPTION_NUMBER, &given.priority, "N",
+	 "preference in elections: higher wins, 0 never\n"
+	 "becomes leader; default: 100",
+	 0, 1000},
+	{"no-vote", HA_OPTION_FLAG, &given.no_vote, NULL,
+	 "join without a vote: the member does not count\n"
+	 "toward the majority, and is never elected",
+	 0, 0},
 	{"set", HA_OPTION_LIST, &given.settings, "NAME=VALUE", "a setting for postgresql.conf; can be repeated", 0, 0},
 	{"tablespace-mapping", HA_OPTION_LIST, &given.mappings, "OLD=NEW", "new location of a tablespace; can be repeated",
 	 0, 0},
-	{"wal-directory", HA_OPTION_TEXT, &given.wal, "DIR", "directory for pg_wal: missing or empty", 0, 0},
+	{"wal-directory", HA_OPTION_TEXT, &given.wal, "DIR", "directory for pg_wal: new or empty", 0, 0},
 	{"network", HA_OPTION_TEXT, &given.network, "CIDR",
 	 "network of the members, as in pg_hba.conf;\ndefault: the leader's", 0, 0},
-	{"start", HA_OPTION_FLAG, &given.start, NULL, "start the server, and wait until it follows and votes", 0, 0},
-	{"restart", HA_OPTION_FLAG, &given.restart, NULL, "stop the standby if it runs, and start it as a member", 0, 0},
-	{"service", HA_OPTION_FLAG, &given.service, NULL, "as root: let systemd start it now, at boot, and after\na crash",
+	{"start", HA_OPTION_FLAG, &given.start, NULL,
+	 "start the server, and wait until it replicates from\n"
+	 "the leader and has a vote",
+	 0, 0},
+	{"restart", HA_OPTION_FLAG, &given.restart, NULL,
+	 "stop the standby if it is running, and start it as\n"
+	 "a member",
+	 0, 0},
+	{"service", HA_OPTION_FLAG, &given.service, NULL,
+	 "let systemd start the server now, at boot, and\n"
+	 "after a crash; requires root",
 	 0, 0},
 	{"log", HA_OPTION_TEXT, &given.log, "FILE", "with --start: log file of the server", 0, 0},
 	{"config", HA_OPTION_TEXT, &given.places.config, "DIR", "directory of postgresql.conf, if not the data directory",
@@ -55,8 +76,8 @@ static const HaOption options[] = {
 	{NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static HaCommand command = {"join", "--through HOST[:PORT] --key FILE [OPTION]...",
-							"Adds a data node to a cluster: adopts a standby of the cluster as it is, or else copies\n"
-							"the leader with pg_basebackup. If this fails, everything is put back.",
+							"Adds a data node to a cluster: adopts an existing standby with its data, or\n"
+							"copies the leader with pg_basebackup. If this fails, all changes are undone.",
 							options, false};
 
 static const HaCommand replace_command =
@@ -75,17 +96,17 @@ static const char *
 misuse(void)
 {
 	if (given.places.key == NULL || given.through == NULL)
-		return "--through and --key are needed";
+		return "--through and --key are required";
 	if (given.adopt && (given.replace || given.wal != NULL))
-		return "--adopt keeps the data as it lies: it goes without --replace and --wal-directory";
+		return "--adopt cannot be used with --replace or --wal-directory";
 	for (int i = 0; i < given.mappings.count; i++)
 	{
 		if (given.mappings.item[i][0] != '/' || strstr(given.mappings.item[i], "=/") == NULL)
-			return "--tablespace-mapping takes two absolute paths, OLD=NEW";
+			return "--tablespace-mapping requires two absolute paths: OLD=NEW";
 		if (strstr(strstr(given.mappings.item[i], "=/"), "\\=") != NULL)
 			return "the new location of a tablespace cannot contain an equals sign";
 	}
-	return given.wal != NULL && given.wal[0] != '/' ? "--wal-directory takes an absolute path" : NULL;
+	return given.wal != NULL && given.wal[0] != '/' ? "--wal-directory requires an absolute path" : NULL;
 }
 
 static bool
@@ -158,8 +179,8 @@ run(void)
 		code = ha_command_fail(&command, &fault);
 	else if (!given.start)
 	{
-		ha_command_say("\"%s\" is a member; start its server as usual: it follows, %s", join.member.name,
-					   votes ? "and votes once it has caught up" : "without a vote");
+		ha_command_say("\"%s\" is now a member; start the server as usual: it will replicate from the leader, %s",
+					   join.member.name, votes ? "and will vote once it has caught up" : "without a vote");
 		code = HA_EXIT_OK;
 	}
 	else if (!ha_launch_member(&join.local, join.running.log, given.service, &fault) ||
@@ -167,7 +188,8 @@ run(void)
 		code = ha_command_fail(&command, &fault);
 	else
 	{
-		ha_command_say("\"%s\" follows the leader%s", join.member.name, votes ? " and votes" : ", without a vote");
+		ha_command_say("\"%s\" is replicating from the leader%s", join.member.name,
+					   votes ? " and has a vote" : ", without a vote");
 		ha_advertised_confirm(&join.contact, &join.member);
 		ha_join_drop_old_slot(&join);
 		if (!given.service)
@@ -177,18 +199,19 @@ run(void)
 	if (made && ha_config_manual(&join.leader.config))
 		ha_command_say("failover is manual, because only the leader votes");
 	else if (made && given.dead == NULL && join.leader.config.member_count == 2)
-		ha_command_say("next: add a witness or a third node; until then the loss of either member stops the writes");
+		ha_command_say("next, add a witness or a third node; until then, writes stop if either member fails");
 	ha_contact_end(&join.contact);
 	if (given.dead != NULL && code == HA_EXIT_OK)
 		return ha_leave_replaced(&command, &join.places, &join.dead, !join.dead_dropped);
 	if (made && given.dead != NULL)
-		ha_command_say("when this member's server runs, pg_haops %s%s does the rest",
+		ha_command_say("to complete the replacement, run pg_haops %s%s when this member's server is running",
 					   join.dead_dropped ? "rotate-key" : "leave --member ", join.dead_dropped ? "" : given.dead);
 	else if (join.dead_dropped)
-		ha_command_say("%s stays removed: go on with pg_haops join --priority %u%s, then %s%srotate-key", given.dead,
-					   join.member.priority, votes ? "" : " --no-vote",
-					   join.dead.flags & HA_MEMBER_NEVER_SYNC ? "tag NAME never-synchronous, " : "",
-					   join.dead.flags & HA_MEMBER_CLONE_FROM ? "tag NAME clone-from, " : "");
+		ha_command_say("%s has already been removed from the cluster; to continue, run pg_haops join --priority "
+					   "%u%s, then %s%spg_haops rotate-key",
+					   given.dead, join.member.priority, votes ? "" : " --no-vote",
+					   join.dead.flags & HA_MEMBER_NEVER_SYNC ? "pg_haops tag NAME never-synchronous, " : "",
+					   join.dead.flags & HA_MEMBER_CLONE_FROM ? "pg_haops tag NAME clone-from, " : "");
 	return code;
 }
 

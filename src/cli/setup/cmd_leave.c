@@ -16,14 +16,16 @@ static struct
 
 static const HaOption options[] = {HA_REACH_OPTIONS(given.reach),
 								   {"member", HA_OPTION_TEXT, &given.member, "NAME",
-									"remove this permanently lost member instead", 0, 0},
+									"remove the named member, such as a permanently lost\n"
+									"node or a witness; default: this machine's member",
+									0, 0},
 								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
-static const HaCommand command =
-	{"leave", "[--data DIR] [--member NAME] [OPTION]...",
-	 "Removes a member from the cluster: that of the data directory, or the named one. It no longer votes, and\n"
-	 "its slots are dropped. Its data directory stays as it is, but its server accepts no more writes.",
-	 options, false};
+static const HaCommand command = {"leave", "[--data DIR] [--member NAME] [OPTION]...",
+								  "Removes a member from the cluster: the member in the data directory, or the\n"
+								  "member named by --member. The member no longer votes, and its replication slots\n"
+								  "are dropped. Its data is not deleted, but its server no longer accepts writes.",
+								  options, false};
 
 /* Who is to go. */
 static const HaMember *
@@ -35,25 +37,26 @@ find_member(const HaReach *reach, const HaStatus *leader, HaFault *fault)
 		return ha_reach_named(&leader->config, given.member, fault);
 	if (!reach->is_local)
 	{
-		ha_fault(fault, NULL, "name the member with --member, or its data directory with --data");
+		ha_fault(fault, NULL, "specify the member with --member, or its data directory with --data");
 		return NULL;
 	}
 	self = ha_config_member(&leader->config, reach->hard.id);
 	if (self != NULL && ha_uuid_equal(&self->incarnation, &reach->hard.incarnation))
 		return self;
-	ha_fault(fault, NULL, "the cluster does not know the member of this data directory any more");
+	ha_fault(fault, NULL, "the member in this data directory has already been removed from the cluster");
 	return NULL;
 }
 
 /* Its state is of no use any more; a running server holds it and keeps it. */
 static void
-put_state_away(const HaReach *reach)
+put_state_away(const HaReach *reach, const HaMember *member)
 {
 	HaStoreError error = ha_store_set_aside(reach->local.state);
 
-	printf("to use its directory without a cluster, stop its server and run pg_haops uninstall\n");
+	if (member->flags & HA_MEMBER_DATA)
+		printf("to use the data directory without a cluster, stop the server and run pg_haops uninstall\n");
 	if (error == HA_STORE_BUSY)
-		printf("its server still runs, takes no writes, and can be stopped\n");
+		printf("the removed member is still running; it accepts no writes, and can be stopped\n");
 	else if (error != HA_STORE_OK)
 	{
 		HaFault fault = {.text = ""};
@@ -72,19 +75,20 @@ end_access(HaReach *reach, const HaConfig *config, const HaMember *member, bool 
 	/* R42: those who were left behind are a majority of their own until they hear this member, by the key. */
 	if (config->forced_term != 0 && !ha_set_has(config->voters, member->id))
 	{
-		printf("the key stays: without it %s could not hear of the forced failover, and might lead again\n"
-			   "erase its data directory, then run pg_haops rotate-key\n",
+		printf("the cluster key was not changed: %s needs the key to learn of the forced failover, and might "
+			   "otherwise become leader again\n"
+			   "erase that member's data directory, then run pg_haops rotate-key\n",
 			   member->name);
 		return true;
 	}
 	if (can && ha_rotate(reach, fault))
 	{
-		printf("the cluster has a new key: %s has no access any more\n"
-			   "a backup server needs a new one, too: see pg_haops backup-key\n",
+		printf("the cluster has a new key, so %s no longer has access\n"
+			   "if you use a backup server, replace its key too: see pg_haops backup-key\n",
 			   member->name);
 		return true;
 	}
-	printf("%s still knows the cluster's key: run pg_haops rotate-key on a member with data\n", member->name);
+	printf("%s still has the cluster key: run pg_haops rotate-key on a remaining data node\n", member->name);
 	return !can;
 }
 
@@ -96,7 +100,7 @@ ha_leave_drop(HaContact *contact, const HaMember *member, HaUs limit_us, HaFault
 
 	if (!ha_contact_request(contact, 0, &request, &reply, limit_us, fault) && reply.answer != HA_ANSWER_NO_SUCH_MEMBER)
 		return false;
-	printf("%s is no member of the cluster any more\n", member->name);
+	printf("%s is no longer a member of the cluster\n", member->name);
 	return true;
 }
 
@@ -109,7 +113,7 @@ ha_leave_take_back(HaContact *contact, const HaMember *member, HaUs limit_us)
 
 	if (ha_contact_request(contact, 0, &request, &reply, limit_us, &fault) || reply.answer == HA_ANSWER_NO_SUCH_MEMBER)
 		return;
-	ha_fault_prefix(&fault, "the member \"%s\" could not be taken out again: ", member->name);
+	ha_fault_prefix(&fault, "could not remove member \"%s\" after the failed join: ", member->name);
 	snprintf(fault.hint, sizeof(fault.hint), "run pg_haops leave --member %s on another member", member->name);
 	ha_command_warn(&fault);
 }
@@ -127,18 +131,19 @@ leave(HaReach *reach, HaFault *fault)
 	if (member == NULL)
 		return false;
 	if (member->id == leader.id)
-		return ha_fault(fault, "change the leader first: pg_haops switchover", "%s leads", member->name);
+		return ha_fault(fault, "run pg_haops switchover first", "cannot remove %s, because it is the leader",
+						member->name);
 	if (!ha_leave_drop(&reach->contact, member, reach->limit_us, fault))
 		return false;
-	if (leader.config.k_wanted > 0 && (member->flags & HA_MEMBER_DATA) &&
+	if (leader.config.k_wanted > 0 && leader.config.k_min == 0 && (member->flags & HA_MEMBER_DATA) &&
 		(ha_config_data(&leader.config) & ~ha_config_never_sync(&leader.config) & ~ha_set_of(member->id) &
 		 ~ha_set_of(leader.id)) == 0)
-		printf("no standby is left that commits may wait for: they are on the leader alone\n");
+		printf("no synchronous standby is left: commits no longer wait for replication\n");
 	reach->contact.barred = ha_operator_place(member); /* it could pass for the leader, and get the new key */
 	own = reach->is_local && member->id == reach->hard.id &&
 		ha_uuid_equal(&member->incarnation, &reach->hard.incarnation);
 	if (own)
-		put_state_away(reach);
+		put_state_away(reach, member);
 	return (member->flags & HA_MEMBER_DATA) == 0 || end_access(reach, &leader.config, member, own, fault);
 }
 
@@ -170,7 +175,8 @@ ha_leave_replaced(const HaCommand *as, const HaLocalPlaces *places, const HaMemb
 	ok = ha_contact_leader(&reach->contact, &leader, NULL, reach->limit_us, &fault) &&
 		(!drop || ha_leave_drop(&reach->contact, dead, reach->limit_us, &fault));
 	if (!ok)
-		snprintf(fault.hint, sizeof(fault.hint), "the new member runs; pg_haops %s%s does the rest",
+		snprintf(fault.hint, sizeof(fault.hint),
+				 "the new member is running; to complete the replacement, run pg_haops %s%s",
 				 drop ? "leave --member " : "rotate-key", drop ? dead->name : "");
 	ok = ok && end_access(reach, &leader.config, &former, false, &fault);
 	ha_reach_close(reach);

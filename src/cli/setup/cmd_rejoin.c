@@ -101,14 +101,14 @@ become_server(const char *data, char **argv)
 	drop_lock_file(data);
 	if (ha_process_interrupted())
 	{
-		ha_fault(&fault, NULL, "told to stop: the server is not started again");
+		ha_fault(&fault, NULL, "received a shutdown request; not restarting the server");
 		log_fault("LOG", &fault);
 		return HA_EXIT_OK;
 	}
 	fflush(NULL);
 	ha_process_before_exec(true);
 	execv(argv[0], argv);
-	ha_fault(&fault, NULL, "\"%s\" can't be started: %s", argv[0], strerror(errno));
+	ha_fault(&fault, NULL, "could not execute \"%s\": %s", argv[0], strerror(errno));
 	log_fault("FATAL", &fault);
 	return HA_EXIT_FAILED;
 }
@@ -139,7 +139,7 @@ in_place(const HaLocal *local, const HaRejoinOrder *order, char **argv)
 	HaRejoinResult result = ha_rejoin_run(local, order, (HaTeller){log_line, NULL}, &fault);
 
 	if (fault.text[0] != '\0' && result == HA_REJOIN_START)
-		ha_fault_prefix(&fault, "given up, nothing was changed, the server starts as a standby: ");
+		ha_fault_prefix(&fault, "rejoin was abandoned without changes; starting the server as a standby: ");
 	if (fault.text[0] != '\0')
 		log_fault(result == HA_REJOIN_FAILED ? "FATAL" : "WARNING", &fault);
 	if (result != HA_REJOIN_FAILED)
@@ -170,7 +170,7 @@ by_hand(const HaLocal *local, HaRejoinOrder *order)
 	result = ha_rejoin_run(local, order, ha_command_teller(), &fault);
 	if (result == HA_REJOIN_START && fault.text[0] == '\0' &&
 		!ha_local_note_request(local, given.clone ? HA_EV_OFFLINE_CLONE : HA_EV_OFFLINE_REJOIN, NULL, NULL, &fault))
-		ha_fault_prefix(&fault, "it is done, but missing in the audit trail: ");
+		ha_fault_prefix(&fault, "the rejoin succeeded, but could not be recorded in the audit trail: ");
 	if (result != HA_REJOIN_START || fault.text[0] != '\0' ||
 		!ha_stamps_keep(local->data, local->major, HA_STAMPS_CHECK, &fault))
 		return ha_command_fail(&command, &fault);
@@ -194,9 +194,11 @@ ha_cmd_rejoin(int argc, char **argv)
 	if (given.places.data == NULL || !read_lineage(&order.lineage))
 		return ha_command_misuse(&command,
 								 given.places.data == NULL ? "--data is missing" :
-															 "--lineage is stream, rewind or clone");
+															 "--lineage must be stream, rewind, clone, clone-now or "
+															 "clone-asked");
 	if (given.in_place != (operand < argc) || (given.in_place && argv[operand][0] != '/'))
-		return ha_command_misuse(&command, "--in-place and a server's command line after -- go together");
+		return ha_command_misuse(&command,
+								 "--in-place must be used together with a server command (an absolute path) after --");
 	ha_process_catch_signals();
 	/* Nothing to be done, and nothing to be waited for. */
 	if (given.in_place && order.lineage == HA_LINEAGE_STREAM && !given.resume)
@@ -209,7 +211,8 @@ ha_cmd_rejoin(int argc, char **argv)
 	if (!ha_machine_become_owner(&given.places, &fault) || !ha_local_open(&local, &given.places, &fault))
 	{
 		if (fault.hint[0] == '\0' && !ha_files_exists(ha_path("%s/PG_VERSION", given.places.data).text))
-			snprintf(fault.hint, sizeof(fault.hint), "mount its volume; if that is lost, use pg_haops replace");
+			snprintf(fault.hint, sizeof(fault.hint),
+					 "mount the data directory's volume; if the volume is lost, use pg_haops replace");
 		if (!given.in_place)
 			return ha_command_fail(&command, &fault);
 		log_fault("FATAL", &fault);

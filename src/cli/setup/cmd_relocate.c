@@ -16,9 +16,12 @@ static const HaOption options[] = {HA_REACH_OPTIONS(reach), {NULL, HA_OPTION_FLA
 
 static const HaCommand command =
 	{"relocate", "--data DIR [OPTION]...",
-	 "Records that a stopped member's directory was moved to this disk, path or machine. It must have been moved\n"
-	 "after its last stop, and the original must never be started again. Not for a backup: an older copy would\n"
-	 "vote without commits that the member has confirmed. Use \"pg_haops leave\" and \"pg_haops join\" then.",
+	 "Records that a stopped member's directory was moved to this disk, path or\n"
+	 "machine. The directory must have been moved after the member last stopped, and\n"
+	 "the original must never be started again.\n"
+	 "Do not use this on a restored backup: an older copy would vote although it lacks\n"
+	 "commits that the member has confirmed. Use \"pg_haops leave\" and \"pg_haops join\"\n"
+	 "instead.",
 	 options, false};
 
 static bool
@@ -32,10 +35,11 @@ relocate(HaFault *fault)
 	HaStoreError error;
 
 	if (ha_pgdata_in_use(reach.local.data, &(pid_t){0}))
-		return ha_fault(fault, "stop it first", "the server of this member runs");
+		return ha_fault(fault, "stop the server first", "this member's server is running");
 	if (self != NULL && ha_contact_member(&reach.contact, self, &status, HA_CONTACT_ONE_US, &silent))
-		return ha_fault(fault, "to add a node, run pg_haops join", "%s answers at %s: this directory is a copy of it",
-						self->name, self->peer_host);
+		return ha_fault(fault, "to add a node, run pg_haops join",
+						"%s is still running at %s, so this directory is a copy and was not moved", self->name,
+						self->peer_host);
 	if (self != NULL && (self->flags & HA_MEMBER_DATA) &&
 		!(ha_local_open(&local, &reach.places, fault) && ha_settings_move_directory(&local, fault)))
 		return false;
@@ -44,8 +48,8 @@ relocate(HaFault *fault)
 		return ha_local_store_fault(&reach.local, error, fault);
 	ha_store_close(&store);
 	if (!ha_local_note_request(&reach.local, HA_EV_OFFLINE_RELOCATE, NULL, NULL, fault))
-		return ha_fault_prefix(fault, "it is done, but missing in the audit trail: ");
-	printf("the member is at home in \"%s\", and can be started\n", reach.local.state);
+		return ha_fault_prefix(fault, "the relocation succeeded, but could not be recorded in the audit trail: ");
+	printf("recorded the new location \"%s\"; the member can be started\n", reach.local.state);
 	return true;
 }
 
@@ -59,7 +63,8 @@ ha_cmd_relocate(int argc, char **argv)
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
 	if (reach.through != NULL)
-		return ha_command_misuse(&command, "it works on a directory of this machine: give --data");
+		return ha_command_misuse(&command,
+								 "--through cannot be used with this command; specify a local directory with --data");
 	if (!ha_reach_open(&reach, &command, &code))
 		return code;
 	code = relocate(&fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);

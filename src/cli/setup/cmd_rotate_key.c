@@ -132,7 +132,8 @@ all_answer(const Change *change, const HaKey *present, HaFault *fault)
 		if (op == NULL)
 		{
 			snprintf(fault->hint, sizeof(fault->hint),
-					 "nothing was changed; try again when that member follows, or remove it (pg_haops leave)");
+					 "nothing was changed; try again when that member is connected to the leader, or remove the "
+					 "member with pg_haops leave");
 			return ha_fault_prefix(fault, "%s: ", config->member[i].name);
 		}
 		ha_operator_close(op);
@@ -159,11 +160,12 @@ not_let_in(const Change *change, const HaMember *member, HaFault *fault)
 
 	if (ha_pgconn_value(login_by(&change->old, member), query, text, sizeof(text), &ignored) && strcmp(text, "0") == 0)
 		return ha_fault(fault,
-						"the old key is still in use; a standby must replay (a pause, recovery_min_apply_delay), "
-						"the leader needs a free slot in max_worker_processes; then run pg_haops rotate-key again",
+						"the old key is still in use; on a standby, check that replay is not paused or delayed by "
+						"recovery_min_apply_delay; on the leader, check that max_worker_processes has a free slot; "
+						"then run pg_haops rotate-key again",
 						"%s does not have the new password yet", member->name);
 	ha_login_hint(fault, member->sql_port);
-	return ha_fault_prefix(fault, "%s does not take the new password: ", member->name);
+	return ha_fault_prefix(fault, "could not log in to %s with the new password: ", member->name);
 }
 
 /* A standby that is delayed on purpose gets roles and passwords by its replay, which nothing waits for. */
@@ -192,7 +194,7 @@ await_login(const Change *change, bool in, HaFault *fault)
 			if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
 			{
 				return in ? not_let_in(change, member, fault) :
-							ha_fault(fault, NULL, "%s still takes the old password", member->name);
+							ha_fault(fault, NULL, "%s still accepts the old password", member->name);
 			}
 		}
 	}
@@ -212,7 +214,8 @@ await_end(const Change *change, const HaMember *member, HaUs limit_us, HaFault *
 		   strcmp(text, "0") != 0)
 	{
 		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
-			return ha_fault(fault, NULL, "somebody is still logged in on %s by the old password", member->name);
+			return ha_fault(fault, NULL, "a session that used the old password may still be logged in on %s",
+							member->name);
 	}
 	return true;
 }
@@ -234,9 +237,10 @@ none_left_over(const Change *change, HaFault *fault)
 		HaFault ignored;
 
 		ok = !is_awaited(change, member) || await_end(&back, member, LOGIN_US / 3, &ignored) ||
-			ha_fault(fault, "the old key is still in use; end such sessions, or run pg_haops doctor",
-					 "%s does not confirm that no session of the retired role %s is left", member->name,
-					 ha_login_role(&change->next));
+			ha_fault(fault,
+					 "the old key is still in use; terminate the sessions of that role, or run pg_haops "
+					 "doctor",
+					 "%s may still have sessions of the retired role %s", member->name, ha_login_role(&change->next));
 	}
 	ha_mac_wipe(&back, sizeof(back));
 	return ok;
@@ -247,10 +251,9 @@ none_left_over(const Change *change, HaFault *fault)
 static bool
 again(HaFault *fault)
 {
-	snprintf(
-		fault->hint, sizeof(fault->hint),
-		"the change is not complete, and the old key may still be valid: fix the cause, and run pg_haops rotate-key "
-		"again");
+	snprintf(fault->hint, sizeof(fault->hint),
+			 "the key rotation is not complete, and the old key may still be valid; fix the cause, then run pg_haops "
+			 "rotate-key again");
 	return false;
 }
 
@@ -266,7 +269,8 @@ forget(const Change *change, HaFault *fault)
 	for (uint32_t i = 0; i < config->member_count; i++)
 	{
 		if (ha_members_row(&change->leader, &config->member[i]).delayed)
-			ha_command_say("the PostgreSQL of %s takes the old key in the new one's place until its delay is over",
+			ha_command_say("PostgreSQL on the delayed standby %s accepts the old key instead of the new key until "
+						   "it has replayed this change",
 						   config->member[i].name);
 		if (is_awaited(change, &config->member[i]) && !await_end(change, &config->member[i], LOGIN_US, fault))
 			return false;
@@ -287,7 +291,8 @@ carry_out(Change *change, HaFault *fault)
 	{
 		if (!ha_foreign_says(fault->text, HA_FOREIGN_KEY_OTHER_CHANGE))
 			snprintf(fault->hint, sizeof(fault->hint),
-					 "%s still in use; try again when that member follows, or remove it (pg_haops leave)",
+					 "%s still in use; try again when that member is connected to the leader, or remove the member "
+					 "with pg_haops leave",
 					 change->begun ? "both keys are" : "the old key is");
 		return false;
 	}
@@ -300,7 +305,8 @@ carry_out(Change *change, HaFault *fault)
 	if (!ha_contact_leader(&reach->contact, &now, NULL, reach->limit_us, fault))
 		return again(fault);
 	if (now.config.member_count != config->member_count || now.id != change->leader.id)
-		return ha_fault(fault, NULL, "the leader or the members changed meanwhile") || again(fault);
+		return ha_fault(fault, NULL, "the leader or the list of members changed during the key rotation") ||
+			again(fault);
 	return forget(change, fault) || again(fault);
 }
 
@@ -308,7 +314,7 @@ carry_out(Change *change, HaFault *fault)
 static bool
 rotate_once(HaReach *reach, bool *earlier, HaFault *fault)
 {
-	static const char from_data[] = "run it on a member with data, and name its data directory with --data";
+	static const char from_data[] = "run this command on a data node, and specify its data directory with --data";
 	static Change change;
 	const HaMember *self;
 	HaKeyring ring;
@@ -317,16 +323,18 @@ rotate_once(HaReach *reach, bool *earlier, HaFault *fault)
 	*earlier = false;
 	change.reach = reach;
 	if (!reach->is_local)
-		return ha_fault(fault, from_data, "the new key has to be kept on this machine");
+		return ha_fault(fault, from_data,
+						"cannot rotate the key with --through, because the new key must be saved in a "
+						"local member's key file");
 	if (!ha_contact_leader(&reach->contact, &change.leader, NULL, reach->limit_us, fault))
 		return false;
 	if (!ha_status_leads(&change.leader))
 		return ha_contact_tell_opening(&change.leader, fault);
 	self = ha_config_member(&change.leader.config, reach->hard.id);
 	if (self == NULL || !(self->flags & HA_MEMBER_DATA))
-		return ha_fault(fault, from_data, "this machine has no member with data");
+		return ha_fault(fault, from_data, "the local member is not a data node of the cluster");
 	if (ha_keyring_read(reach->local.key_file, &ring) != HA_KEY_OK)
-		return ha_fault(fault, NULL, "the key file \"%s\" can't be used", reach->local.key_file);
+		return ha_fault(fault, NULL, "could not load key file \"%s\"", reach->local.key_file);
 	*earlier = ring.two;
 	ok = ring.two || all_answer(&change, &ring.key, fault);
 	if (ok && !ring.two)
@@ -334,7 +342,7 @@ rotate_once(HaReach *reach, bool *earlier, HaFault *fault)
 	change.begun = ring.begun;
 	change.drawn = !ring.two;
 	change.old = ring.begun ? ring.also : ring.key;
-	ok = ok && (ha_keyring_next(&ring, &change.next) || ha_fault(fault, NULL, "there are no random numbers")) &&
+	ok = ok && (ha_keyring_next(&ring, &change.next) || ha_fault(fault, NULL, "could not generate random numbers")) &&
 		(ring.two || none_left_over(&change, fault)) && carry_out(&change, fault);
 	ha_keyring_wipe(&ring);
 	ha_mac_wipe(&change, sizeof(change));
@@ -351,8 +359,8 @@ ha_rotate(HaReach *reach, HaFault *fault)
 		return false;
 	/* Only a key that this process has drawn is a new one. */
 	return !earlier ||
-		ha_fault(fault, "close the peers' ports to all but the members, and run pg_haops rotate-key again",
-				 "somebody else has chosen the new key, and knows it");
+		ha_fault(fault, "allow only members to connect to the peer ports, then run pg_haops rotate-key again",
+				 "the new key was chosen by another process, and may be known outside the cluster");
 }
 
 int
@@ -366,8 +374,8 @@ ha_cmd_rotate_key(int argc, char **argv)
 		return code;
 	code = ha_rotate(&given.reach, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
 	if (code == HA_EXIT_OK)
-		printf("the cluster has a new key; for members that join from now on, copy it from \"%s\"\n"
-			   "a backup server needs a new one, too: see pg_haops backup-key\n",
+		printf("the cluster has a new key; to add members from now on, copy the key from \"%s\"\n"
+			   "if you use a backup server, replace its key too: see pg_haops backup-key\n",
 			   given.reach.local.key_file);
 	ha_reach_close(&given.reach);
 	return code;

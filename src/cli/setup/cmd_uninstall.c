@@ -38,8 +38,10 @@ static const HaOption options[] =
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"uninstall", "[OPTION]...",
-								  "Makes a stopped server plain PostgreSQL again: no library, slots, key or unit.\n"
-								  "It must have left its cluster, be its last member, or be a copy of a member.",
+								  "Converts a stopped server back to plain PostgreSQL: removes the pg_haops "
+								  "library\n"
+								  "from its settings, and the slots, key and systemd unit of pg_haops. The server\n"
+								  "must have left its cluster, be the last member, or be a copy of a member.",
 								  options, false};
 
 /* Whoever ends a whole cluster promotes one member afterwards, and the state that says which is about to go. */
@@ -49,9 +51,9 @@ tell_last_leader(const HaHard *hard)
 	const HaMember *led = ha_config_member(&hard->config, hard->config.leader);
 
 	if (led != NULL && led->id == hard->id)
-		ha_command_say("it was the last leader that it knows of, and may have commits that no other member has");
+		ha_command_say("this server was the last known leader, and may have commits that no other member has");
 	else if (led != NULL)
-		ha_command_say("the last leader that it knows of is %s, which may have commits that it lacks", led->name);
+		ha_command_say("the last known leader is %s, which may have commits that this server lacks", led->name);
 }
 
 /* One that was removed is not told so. Where nobody answers it may go: as a standby it does no harm. */
@@ -68,15 +70,18 @@ is_released(const HaLocal *local, const HaHard *hard, HaFault *fault)
 		!(ha_contact_leader(&contact, &status, NULL, HA_CONTACT_ONE_US, &silent) ||
 		  ha_contact_any(&contact, &status, HA_CONTACT_ONE_US, &silent)))
 	{
-		ha_command_say("its cluster does not answer it; if that still lists it, run pg_haops leave --member there");
+		ha_command_say("could not contact the cluster; if the cluster still lists this member, run pg_haops leave "
+					   "--member on another member");
 		tell_last_leader(hard);
 	}
 	else if (status.has_config)
 		self = ha_config_member(&status.config, hard->id);
 	ha_contact_end(&contact);
 	return self == NULL || !ha_uuid_equal(&self->incarnation, &hard->incarnation) ||
-		ha_fault(fault, "run pg_haops leave on each standby, and leave --member for a witness; the leader is last",
-				 "it is one of %u members of a cluster", status.config.member_count);
+		ha_fault(fault,
+				 "run pg_haops leave first; to remove the whole cluster, run it on each standby, remove "
+				 "witnesses with pg_haops leave --member, and uninstall the leader last",
+				 "this server still belongs to a cluster of %u members", status.config.member_count);
 }
 
 /* *last: the cluster ends with it. */
@@ -89,9 +94,10 @@ may_go(const HaLocal *local, bool *last, HaFault *fault)
 
 	*last = false;
 	if (ha_pgdata_in_use(local->data, &pid))
-		return ha_fault(fault, "stop it first", "a server (process %d) runs in \"%s\"", (int) pid, local->data);
+		return ha_fault(fault, "stop the server first", "a server (process %d) is running in \"%s\"", (int) pid,
+						local->data);
 	if (ha_files_exists(ha_path("%s/" HA_MARKER_FILE, local->state).text))
-		return ha_fault(fault, "run pg_haops rejoin to finish it", "\"%s\" holds an unfinished rewind or clone",
+		return ha_fault(fault, "run pg_haops rejoin to finish it", "\"%s\" contains an unfinished rewind or clone",
 						local->data);
 	if (!ha_pgdata_control(local->programs, local->data, &control, fault))
 		return false;
@@ -104,12 +110,13 @@ may_go(const HaLocal *local, bool *last, HaFault *fault)
 		return true;
 	*last = ha_config_is_single(&hard.config);
 	if (*last && ha_config_arbiter(&hard.config) != 0)
-		ha_command_say("its keys stay in etcd: delete them with etcdctl del --prefix and its pg_haops.etcd_prefix");
+		ha_command_say("the cluster's keys remain in etcd; to delete them, run etcdctl del --prefix with the value "
+					   "of pg_haops.etcd_prefix");
 	if (!*last)
 		return is_released(local, &hard, fault);
 	return control.state == HA_CONTROL_SHUT_DOWN ||
-		ha_fault(fault, "start it, wait until it leads, and stop it cleanly",
-				 "it was not stopped as the leader: it is \"%s\"", control.state_text);
+		ha_fault(fault, "start the server, wait until it is the leader, then stop it cleanly",
+				 "the last member was not shut down cleanly as the leader: its state is \"%s\"", control.state_text);
 }
 
 static bool
@@ -137,12 +144,13 @@ tell_leftovers(const HaLocal *local)
 	if (ha_pgdata_setting_number(local->programs, local->config, "recovery_min_apply_delay", &delay_ms,
 								 &(HaFault){0}) &&
 		delay_ms > 0)
-		printf("it still has its recovery_min_apply_delay, and so replays late\n");
+		printf("recovery_min_apply_delay is still set, so this standby replays WAL with a delay\n");
 	glob(ha_path("%s/pg_replslot/*", local->data).text, 0, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc; i++)
-		printf("it still has the slot %s, which keeps WAL until you drop it\n", strrchr(found.gl_pathv[i], '/') + 1);
+		printf("replication slot %s still exists, and retains WAL until you drop it\n",
+			   strrchr(found.gl_pathv[i], '/') + 1);
 	globfree(&found);
-	printf("pg_hba.conf rejects the roles haops_*; if you promote it, take LOGIN from them\n");
+	printf("pg_hba.conf rejects the roles haops_*; after promotion, set these roles to NOLOGIN\n");
 }
 
 /* What the DBA's included files set stays, and without the library nothing keeps it from ordinary roles. */
@@ -159,7 +167,9 @@ tell_exposed(const HaLocal *local)
 
 		if (ha_pgdata_setting(local->programs, local->config, ha_path("pg_haops.%s", names[i]).text, value, &unset) &&
 			value[0] != '\0')
-			printf("take pg_haops.%s out of your included files: now every role can SHOW it\n", names[i]);
+			printf("remove pg_haops.%s from your included configuration files, because every role can now read it "
+				   "with SHOW\n",
+				   names[i]);
 	}
 }
 
@@ -177,9 +187,10 @@ keep(const HaLocal *local, const char *name, const char *what, HaFault *fault)
 	for (int i = 0; i < 3; i++)
 	{
 		if (rename(folder.text, places_to_try[i].text) == 0)
-			return printf("%s kept in \"%s\"\n", what, places_to_try[i].text) > 0;
+			return printf("moved %s to \"%s\"\n", what, places_to_try[i].text) > 0;
 	}
-	return ha_fault(fault, "move it away yourself", "\"%s\" can't be moved: %s", folder.text, strerror(errno));
+	return ha_fault(fault, "move the directory out of the data directory manually, then try again",
+					"could not move \"%s\": %s", folder.text, strerror(errno));
 }
 
 /* Without the library nothing would ever expire it. */
@@ -209,10 +220,10 @@ leave_archive(const HaLocal *local, HaFault *fault)
 	if (!ha_settings_silence(local, &archived, fault))
 		return false;
 	if (archived)
-		printf("archive_mode is off, so that it never writes into the cluster's archive; when\n"
-			   "it is the only primary: ALTER SYSTEM SET archive_mode = on, and restart it\n");
-	printf("no subscription runs, for it would take the cluster's changes; when it is the\n"
-		   "only primary: ALTER SYSTEM RESET max_logical_replication_workers, and restart it\n");
+		printf("archive_mode is now off, to protect the cluster's archive; when this server is the\n"
+			   "only primary, run ALTER SYSTEM SET archive_mode = on, and restart the server\n");
+	printf("subscriptions are disabled, to protect the cluster's slots; when this server is the\n"
+		   "only primary, run ALTER SYSTEM RESET max_logical_replication_workers, and restart the server\n");
 	return true;
 }
 
@@ -224,20 +235,21 @@ uninstall_copy(const HaLocal *local, HaFault *fault)
 	pid_t pid;
 
 	if (!ha_conffile_includes(ha_path("%s/postgresql.conf", local->config).text, HA_LEDGER_FILE))
-		return ha_fault(fault, NULL, "\"%s\" is no member of a cluster, and no copy of one", local->data);
+		return ha_fault(fault, NULL, "\"%s\" is neither a member of a cluster nor a copy of a member", local->data);
 	if (ha_pgdata_in_use(local->data, &pid))
-		return ha_fault(fault, "stop it first", "a server (process %d) runs in \"%s\"", (int) pid, local->data);
+		return ha_fault(fault, "stop the server first", "a server (process %d) is running in \"%s\"", (int) pid,
+						local->data);
 	if (!ha_pgdata_control(local->programs, local->data, &control, fault) ||
 		(control.state == HA_CONTROL_SHUT_DOWN && !ha_setup_drop_roles(local, fault)) ||
 		!ha_settings_remove(local, fault))
 		return false;
 	if (!remove_history(local))
-		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", local->data, strerror(errno));
+		return ha_fault(fault, NULL, "could not write to \"%s\": %s", local->data, strerror(errno));
 	ha_archived_offer_histories(local->data);
 	printf("\"%s\" is plain PostgreSQL again\n", local->data);
 	tell_exposed(local);
 	if (control.state != HA_CONTROL_SHUT_DOWN)
-		printf("pg_hba.conf rejects the roles haops_*; when it takes writes, take LOGIN from them\n");
+		printf("pg_hba.conf rejects the roles haops_*; once the server accepts writes, set these roles to NOLOGIN\n");
 	return true;
 }
 
@@ -257,34 +269,35 @@ uninstall(HaFault *fault)
 	if (!ha_local_owns_state(local.data, local.state, fault) || !may_go(&local, &last, fault) ||
 		!ha_local_setting_if_known(&local, "pg_haops.web_address", web, fault) ||
 		!ha_local_setting_if_known(&local, "archive_library", library, fault) ||
-		!keep(&local, "channels", "the channels of alerts are", fault) ||
-		!keep(&local, "lost", "the WAL that rewinds have discarded is", fault))
+		!keep(&local, "channels", "the alert channels", fault) ||
+		!keep(&local, "lost", "the WAL that rewinds discarded", fault))
 		return false;
 	if (last ? !ha_files_remove(local.data, HA_PGDATA_SIGNAL_STANDBY) :
 			   !ha_files_write(ha_path("%s/" HA_PGDATA_SIGNAL_STANDBY, local.data).text, "", 0, 0600))
-		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", local.data, strerror(errno));
+		return ha_fault(fault, NULL, "could not write to \"%s\": %s", local.data, strerror(errno));
 	if (!ha_settings_remove(&local, fault) ||
 		!(last ? ha_setup_drop_roles(&local, fault) : leave_archive(&local, fault)))
 		return false;
 	if (!remove_slots(&local) || !remove_history(&local) || !remove_folder(&local))
-		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", local.data, strerror(errno));
+		return ha_fault(fault, NULL, "could not write to \"%s\": %s", local.data, strerror(errno));
 	printf("\"%s\" is a plain %s\n", local.data,
-		   last ? "server again, and takes writes when it is started" :
-				  "standby; give it a primary_conninfo, or promote it");
+		   last ? "server again, and will accept writes when started" : "standby; set primary_conninfo, or promote it");
 	tell_exposed(&local);
 	if (strcmp(library, "pg_haops") == 0)
-		printf("its archive_command stands in postgresql.auto.conf now, which counts more than postgresql.conf;\n"
-			   "every role can SHOW it, so keep passwords out of it\n");
+		printf("archive_command is now set in postgresql.auto.conf, which overrides postgresql.conf;\n"
+			   "every role can read it with SHOW, so do not put passwords in it\n");
 	if (web[0] != '\0')
-		printf("it answers no health checks any more: a proxy that asks for them sends it no client\n");
+		printf("this server no longer answers health checks, so a proxy that uses them will not send clients to "
+			   "it\n");
 	if (!local.state_inside)
-		printf("\"%s\" is not needed any more\n", local.state);
+		printf("the state directory \"%s\" is no longer needed\n", local.state);
 	if (ha_files_exists(local.key_file))
-		printf("the key stays in \"%s\": remove it, unless another member here uses it\n", local.key_file);
+		printf("the cluster key remains in \"%s\"; remove the file unless another member on this machine uses it\n",
+			   local.key_file);
 	if (last)
-		printf("where the extension was created, DROP EXTENSION pg_haops removes the views;\n"
-			   "DROP ROLE haops_alerts, haops_operator, haops_worker then removes its roles;\n"
-			   "so for haops_backup, if it was left for its rights in another database\n");
+		printf("to remove the views, run DROP EXTENSION pg_haops in each database that has the extension;\n"
+			   "then run DROP ROLE haops_alerts, haops_operator, haops_worker;\n"
+			   "also drop the role haops_backup, if it remains because of privileges in another database\n");
 	else
 		tell_leftovers(&local);
 	return true;

@@ -43,28 +43,34 @@ static char
 static uint16_t own_port;
 static bool key_is_owners; /* Root does not trust the key file, so the service's account reads it. */
 
-static const HaOption known[] =
-	{{"data", HA_OPTION_TEXT, &given.state, "DIR", "state directory, created if missing; default:\n" HA_WITNESS_STATE,
-	  0, 0},
-	 {"service", HA_OPTION_FLAG, &given.service, NULL,
-	  "as root: join, then let systemd run it now, at boot,\nand after a crash", 0, 0},
-	 {"name", HA_OPTION_TEXT, &given.name, "NAME", "the witness's member name; default: the host name", 0, 0},
-	 {"key", HA_OPTION_TEXT, &given.key, "FILE",
-	  "the cluster's key file; the witness gets a key of its own\nand does not keep this one", 0, 0},
-	 {"through", HA_OPTION_TEXT, &given.join, "HOST[:PORT]", "peer address of any member with data; default port: 7432",
-	  0, 0},
-	 {"peer", HA_OPTION_TEXT, &given.listen, "HOST[:PORT]",
-	  "address to listen on; default: the one that leads to\nthat member, with port 7432", 0, 0},
-	 {"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
-	  "address that other members connect to; default: --peer", 0, 0},
-	 {0}};
+static const HaOption known[] = {{"data", HA_OPTION_TEXT, &given.state, "DIR",
+								  "state directory, created if missing; default:\n" HA_WITNESS_STATE, 0, 0},
+								 {"service", HA_OPTION_FLAG, &given.service, NULL,
+								  "join, then let systemd start the witness now, at\n"
+								  "boot, and after a crash; requires root",
+								  0, 0},
+								 {"name", HA_OPTION_TEXT, &given.name, "NAME",
+								  "the witness's member name; default: the host name", 0, 0},
+								 {"key", HA_OPTION_TEXT, &given.key, "FILE",
+								  "the cluster's key file; the witness stores only its\n"
+								  "own key, not the cluster key",
+								  0, 0},
+								 {"through", HA_OPTION_TEXT, &given.join, "HOST[:PORT]",
+								  "peer address of any data node; default port: 7432", 0, 0},
+								 {"peer", HA_OPTION_TEXT, &given.listen, "HOST[:PORT]",
+								  "address to listen on; default: the local address\n"
+								  "that reaches the --through node, with port 7432",
+								  0, 0},
+								 {"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
+								  "address that other members connect to; default: --peer", 0, 0},
+								 {0}};
 
 static const HaCommand command =
 	{.name = "witness",
 	 .synopsis = "[--through HOST[:PORT] --key FILE] [OPTION]...",
-	 .help = "Runs a member that votes and keeps the configuration, and has no data.\n"
-			 "The first start joins the cluster and needs those two options; later starts need none.\n"
-			 "It runs until SIGTERM or SIGINT and logs to standard error.",
+	 .help = "Runs a witness: a member that votes and stores the cluster configuration, but\n"
+			 "has no data. The first start joins the cluster and requires --through and --key;\n"
+			 "later starts do not. Runs until SIGTERM or SIGINT, and logs to standard error.",
 	 .options = known,
 	 .last_wins = true};
 
@@ -102,7 +108,7 @@ check_port(const char *host, uint16_t port, HaFault *fault)
 	int listener = ha_address_listener(host, port, &address) ? ha_socket_listen(&address) : -1;
 
 	if (listener < 0)
-		return ha_fault(fault, "give a free port at an address of this machine with --peer",
+		return ha_fault(fault, "use --peer to specify a free port on an address of this machine",
 						"could not listen on %s port %u: %s", host, port, strerror(errno));
 	ha_socket_close(listener);
 	return true;
@@ -122,10 +128,10 @@ join(const Options *options, const char *listen_host, uint16_t listen_port, HaFa
 			(read_address(options->join, "--through", plan.through.host, &plan.through.port, fault) &&
 			 ha_witness_is_known(&plan, fault));
 	if (options->key == NULL || options->join == NULL)
-		return ha_fault(fault, "the first start needs --through and --key", "\"%s\" holds no state of a witness",
-						options->state);
+		return ha_fault(fault, "specify --through and --key for the first start",
+						"\"%s\" does not contain the state of a witness", options->state);
 	if (options->name != NULL && strlen(options->name) >= sizeof(plan.name))
-		return ha_fault(fault, "1 to 31 letters, digits, - or _", "the name is too long");
+		return ha_fault(fault, "use 1 to 31 letters, digits, - or _", "the member name is too long");
 	snprintf(plan.name, sizeof(plan.name), "%s", options->name != NULL ? options->name : ha_defaults_name());
 	snprintf(plan.peer_host, sizeof(plan.peer_host), "%s", listen_host);
 	if (!read_address(options->join, "--through", plan.through.host, &plan.through.port, fault) ||
@@ -135,7 +141,7 @@ join(const Options *options, const char *listen_host, uint16_t listen_port, HaFa
 		!read_address(options->address, "--address", plan.peer_host, &plan.peer_port, fault))
 		return false;
 	if (ha_address_is_any(plan.peer_host))
-		return ha_fault(fault, "specify --address HOST:PORT", "the others can not reach a witness at \"%s\"",
+		return ha_fault(fault, "specify --address HOST:PORT", "other members cannot connect to a witness at \"%s\"",
 						plan.peer_host);
 	if (!ha_resolver_lookup(plan.peer_host, &(HaHost){""}, fault) ||
 		!(options->listen != NULL ? check_port(listen_host, listen_port, fault) :
@@ -190,7 +196,7 @@ install_service(const HaCommand *asked_by)
 		arguments[4] = given.listen;
 	}
 	if (is_new && (given.key == NULL || given.join == NULL))
-		return ha_command_misuse(asked_by, "--through and --key are needed");
+		return ha_command_misuse(asked_by, "--through and --key are required");
 	given.key = is_new ? given.key : NULL;
 	given.read = is_new ? &key : NULL;
 	key_is_owners = is_new && ha_key_read(given.key, &key) == HA_KEY_OWNER;
@@ -218,7 +224,7 @@ ha_cmd_witness(int argc, char **argv)
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
 	if (given.state == NULL && !given.service && !ha_files_is_directory(HA_WITNESS_HOME))
-		return ha_command_misuse(&command, "give a state directory with --data, or use --service");
+		return ha_command_misuse(&command, "specify a state directory with --data, or use --service");
 	given.state = given.state != NULL ? given.state : HA_WITNESS_STATE;
 	if (given.listen != NULL && !read_address(given.listen, "--peer", own_host, &own_port, &fault))
 		return ha_command_fail(&command, &fault);

@@ -60,7 +60,7 @@ ha_defaults_host_toward(const char *other, char host[HA_HOST_SIZE], HaFault *fau
 	if (!ha_resolver_lookup(other, &resolved, fault))
 		return false;
 	if (getaddrinfo(resolved.text, "1", &hints, &found) != 0)
-		return ha_fault(fault, NULL, "\"%s\" is no address", resolved.text);
+		return ha_fault(fault, NULL, "\"%s\" is not a valid IP address", resolved.text);
 	fd = socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	ok = (fd >= 0 && connect(fd, found->ai_addr, found->ai_addrlen) == 0 &&
 		  getsockname(fd, (struct sockaddr *) &own, &size) == 0 && print_address((struct sockaddr *) &own, host)) ||
@@ -102,8 +102,9 @@ ha_defaults_only_host(char host[HA_HOST_SIZE], HaFault *fault)
 	}
 	freeifaddrs(all);
 	return count == 1 ||
-		ha_fault(fault, "give the one at which the other members reach it with --address", "this machine has %s%s",
-				 count == 0 ? "no address but loopback" : "several addresses: ", listed);
+		ha_fault(fault, "use --address to specify the address at which the other members can reach this machine",
+				 "this machine has %s%s",
+				 count == 0 ? "no address other than loopback" : "several addresses: ", listed);
 }
 
 void

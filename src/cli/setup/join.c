@@ -39,21 +39,24 @@
 static bool
 ha_newcomer_clashes(const HaMember *member, const HaMember *other, HaFault *fault)
 {
-	static const char hint[] = "choose a different one; pg_haops replace takes the place of a lost member, and leave "
-							   "--member removes one that a failed join left behind";
+	static const char hint[] = "choose another name or address; to replace a lost member, use pg_haops replace; to "
+							   "remove a member that a failed join left behind, use pg_haops leave --member";
 	char slot[HA_NAME_SIZE + 16];
 	char other_slot[HA_NAME_SIZE + 16];
 
 	ha_clone_slot_name(member->name, slot);
 	ha_clone_slot_name(other->name, other_slot);
 	if (strcmp(slot, other_slot) == 0)
-		ha_fault(fault, hint, "the name \"%s\" is taken, or differs from %s only in case, - and _", member->name,
-				 other->name);
+		ha_fault(fault, hint,
+				 "the name \"%s\" conflicts with member %s: names must differ in more than case, - "
+				 "and _",
+				 member->name, other->name);
 	else if (strcmp(other->peer_host, member->peer_host) == 0 && other->peer_port == member->peer_port)
-		ha_fault(fault, hint, "the peer address %s port %u is that of %s", member->peer_host, member->peer_port,
-				 other->name);
+		ha_fault(fault, hint, "the peer address %s port %u is already used by member %s", member->peer_host,
+				 member->peer_port, other->name);
 	else if (strcmp(other->sql_host, member->sql_host) == 0 && other->sql_port == member->sql_port)
-		ha_fault(fault, hint, "the address %s port %u is that of %s", member->sql_host, member->sql_port, other->name);
+		ha_fault(fault, hint, "the address %s port %u is already used by member %s", member->sql_host, member->sql_port,
+				 other->name);
 	else
 		return false;
 	return true;
@@ -83,18 +86,23 @@ ha_newcomer_replaces(HaContact *contact, const HaStatus *leader, const char *nam
 	if (named == NULL)
 	{
 		snprintf(fault->hint, sizeof(fault->hint),
-				 "if an earlier replace has removed it, go on with pg_haops join, and then rotate-key");
+				 "if an earlier pg_haops replace has already removed the member, run pg_haops join, then pg_haops "
+				 "rotate-key");
 		return false;
 	}
 	if ((named->flags & HA_MEMBER_DATA) == 0)
-		return ha_fault(fault, "remove it with pg_haops leave --member, and run pg_haops witness", "%s is a witness",
-						name);
+		return ha_fault(fault,
+						"remove the witness with pg_haops leave --member, then add a new witness with "
+						"pg_haops witness",
+						"cannot replace %s, because it is a witness", name);
 	if (named->id == leader->id || ha_contact_member(contact, named, &own, HA_CONTACT_ONE_US, &ignored))
-		return ha_fault(fault, "pg_haops reinit copies its data again; to replace the machine, stop its server first",
-						"%s still answers", name);
+		return ha_fault(fault,
+						"to clone that member again, run pg_haops reinit; to replace its machine, stop its "
+						"server first",
+						"cannot replace %s, because it is still running", name);
 	if (told != NULL && told->seen_ms <= leader->election_timeout_ms)
-		return ha_fault(fault, "if it has only just been lost, run this again in a few seconds",
-						"%s still answers the leader", name);
+		return ha_fault(fault, "if the member failed only moments ago, try again in a few seconds",
+						"cannot replace %s, because it still answers the leader's heartbeats", name);
 	*dead = *named;
 	return true;
 }
@@ -116,21 +124,23 @@ ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const H
 	pid_t pid;
 
 	if (ha_pgdata_in_use(local->data, &pid))
-		return ha_fault(fault, "add --restart, or stop it first", "a server (process %d) runs in \"%s\"", (int) pid,
-						local->data);
+		return ha_fault(fault, "add --restart, or stop the server first", "a server (process %d) is running in \"%s\"",
+						(int) pid, local->data);
 	if (!ha_pgdata_control(local->programs, local->data, control, fault))
 		return false;
 	if (control->state != HA_CONTROL_SHUT_DOWN_STANDBY)
-		return ha_fault(fault,
-						"only a standby that was stopped with pg_ctl stop -m fast can be adopted; else use --replace",
-						"\"%s\" is \"%s\"", local->data, control->state_text);
+		return ha_fault(fault, "stop the standby with pg_ctl stop -m fast, or use --replace to copy the leader instead",
+						"\"%s\" is not a cleanly stopped standby: its state is \"%s\"", local->data,
+						control->state_text);
 	if (ha_pgdata_control_tli(control) != tli && !is_before_creation(control, &leader->config.history))
-		return ha_fault(fault, "let it follow the leader first, or join with an empty directory",
-						"\"%s\" is on timeline %u, the leader on %u", local->data, ha_pgdata_control_tli(control), tli);
+		return ha_fault(fault, "let the standby replicate from the leader first, or join with an empty directory",
+						"\"%s\" is on timeline %u, but the leader is on timeline %u", local->data,
+						ha_pgdata_control_tli(control), tli);
 	if (control->tli == tli && control->checkpoint < ha_history_last(&leader->config.history)->start)
 		return ha_fault(fault, "join with an empty directory to copy the leader",
-						"\"%s\" has run as a server of its own: its timeline %u began before the leader's", local->data,
-						tli);
+						"\"%s\" has run as a separate primary: its timeline %u began earlier than the leader's "
+						"timeline of the same number",
+						local->data, tli);
 	return ha_gap_check_foreign(local, control, leader, key, fault);
 }
 
@@ -152,7 +162,9 @@ keep_adopted_slots(const HaLocal *local)
 
 		if (strncmp(name, "pg_haops", strlen("pg_haops")) == 0)
 			continue;
-		ha_command_say("its slot %s keeps WAL: if the old tool has left it, run pg_drop_replication_slot() here", name);
+		ha_command_say("replication slot %s retains WAL on this server; if the slot is left over from a previous "
+					   "tool, drop it with pg_drop_replication_slot()",
+					   name);
 		if (!of_patroni && !ha_files_exists(ha_path("%s/" HA_LOCAL_COPIED_SLOT, found.gl_pathv[i]).text))
 			(void) ha_files_write_line(found.gl_pathv[i], HA_LOCAL_OWN_SLOT, "");
 	}
@@ -174,7 +186,9 @@ usual_port(const HaLocalPlaces *places, long port, const HaMember *leader)
 		(void) ha_pgdata_setting_number(programs, config, "port", &port, &ignored);
 	if (port == 0 || port == leader->sql_port)
 		return leader->sql_port;
-	ha_command_say("its port stays %ld, and %s has %u: clients must name both", port, leader->name, leader->sql_port);
+	ha_command_say("this server keeps port %ld, but %s uses port %u: list both ports in the connection strings of "
+				   "clients",
+				   port, leader->name, leader->sql_port);
 	return (uint16_t) port;
 }
 
@@ -185,7 +199,7 @@ check_config(HaJoin *join, HaFault *fault)
 	HaMember *member = &join->member;
 
 	if (leader == NULL)
-		return ha_fault(fault, NULL, "the leader is not in its own configuration");
+		return ha_fault(fault, NULL, "the leader is not listed in its own cluster configuration");
 	if (member->sql_port == HA_DEFAULTS_NO_PORT)
 		member->sql_port = usual_port(&join->places, join->running.port, leader);
 	if (member->sql_host[0] == '\0')
@@ -194,7 +208,7 @@ check_config(HaJoin *join, HaFault *fault)
 		return false;
 	ha_defaults_complete_peer(member);
 	if (join->given->address == NULL || join->given->peer == NULL)
-		ha_command_say("%s is at %s port %u, with the peer port %u", member->name, member->sql_host, member->sql_port,
+		ha_command_say("member %s: address %s port %u, peer port %u", member->name, member->sql_host, member->sql_port,
 					   member->peer_port);
 	if (join->given->dead != NULL &&
 		!ha_newcomer_replaces(&join->contact, &join->leader, join->given->dead, &join->dead, fault))
@@ -264,12 +278,12 @@ prepare_adoption(HaJoin *join, HaFault *fault)
 		return false;
 	if (join->control.system_id != join->leader.system_id)
 		return ha_fault(fault, "join with an empty directory, or with --replace, to copy the leader",
-						"\"%s\" is of another PostgreSQL system", local->data);
+						"\"%s\" has a different database system identifier than the leader", local->data);
 	if (join->running.port != 0 && (!restarts || join->control.state != HA_CONTROL_FOLLOWING))
 		return ha_fault(fault,
-						restarts ? "only a standby can be adopted; else use --replace" :
-								   "add --restart, or stop it first",
-						"a server runs in \"%s\"", local->data);
+						restarts ? "only a standby can be adopted; use --replace to copy the leader instead" :
+								   "add --restart, or stop the server first",
+						"a server is running in \"%s\"", local->data);
 	join->wishes.moves_command_line = restarts && !ha_server_is_managed();
 	return ha_pgdata_setting(local->programs, local->config, "primary_slot_name", join->old_slot, fault) &&
 		ha_setup_begin(&join->before_adoption, local, fault) &&
@@ -337,8 +351,8 @@ look(HaJoin *join, HaFault *fault)
 		   ha_local_open_new(&join->local, &join->places, fault))))
 		return false;
 	if (join->shown.issuer[0] != '\0')
-		ha_command_say("the leader has a certificate of an authority: name one for this member at the end of its "
-					   "postgresql.conf");
+		ha_command_say("the leader uses a certificate issued by a CA; for this member, set ssl_cert_file and "
+					   "ssl_key_file at the end of postgresql.conf");
 	clone = clone_job(join);
 	return ha_clone_list_tablespaces(&clone, fault) && ha_clone_check(&clone, fault) &&
 		ha_suitable_settings(&clone, &join->wishes, fault);
@@ -358,19 +372,21 @@ ask_to_add(HaJoin *join, HaFault *fault)
 		join->dead_dropped = ha_leave_drop(&join->contact, &join->dead, CLUSTER_US, fault);
 		if (!join->dead_dropped)
 		{
-			snprintf(fault->hint, sizeof(fault->hint), "with another --name and other addresses it is removed last");
+			snprintf(fault->hint, sizeof(fault->hint),
+					 "specify a different --name and different addresses, so that the lost member "
+					 "is removed after the new member has joined");
 			return false;
 		}
 	}
 	if (!ha_mac_random(&join->member.incarnation, sizeof(join->member.incarnation)))
-		return ha_fault(fault, NULL, "the operating system gave no random numbers");
+		return ha_fault(fault, NULL, "could not generate random numbers");
 	request.member = join->member;
 	if (!ha_contact_request(&join->contact, 0, &request, &reply, CLUSTER_US, fault))
 		return false;
 	join->member.id = reply.id;
 	join->added = true;
 	return ha_contact_leader(&join->contact, &join->leader, NULL, CLUSTER_US, fault) &&
-		(join->leader.term == term || ha_fault(fault, "try again", "the leader changed meanwhile"));
+		(join->leader.term == term || ha_fault(fault, "try again", "the leader changed during the join"));
 }
 
 /* ---- The data directory ---- */
@@ -390,7 +406,7 @@ copy_leader(HaJoin *join, HaFault *fault)
 	HaStatus after;
 	bool ready;
 
-	ha_command_say("copying %s, which leads", clone.leader->name);
+	ha_command_say("copying the data from the leader %s", clone.leader->name);
 	join->existed = ha_files_exists(join->local.data);
 	ha_pgconn_pool_begin();
 	ready = ha_clone_await_slot(&clone, SLOT_US, fault) && ha_clone_list_tablespaces(&clone, fault) &&
@@ -429,7 +445,7 @@ write_state(HaJoin *join, HaFault *fault)
 	 */
 	hard.joined_term = join->given->adopt ? 0 : join->leader.term;
 	if (ha_files_exists(join->local.state) && ha_store_set_aside(join->local.state) == HA_STORE_FAILED)
-		return ha_fault(fault, NULL, "an old state in \"%s\" can't be moved aside: %s", join->local.state,
+		return ha_fault(fault, NULL, "could not rename the old state file in \"%s\": %s", join->local.state,
 						strerror(errno));
 	ha_files_remove(join->local.state, HA_LOCAL_NEEDS_CLONE);
 	return ha_setup_state(&join->local, &hard, fault);
@@ -466,8 +482,9 @@ tell_kept(const HaJoin *join)
 	keep_adopted_slots(&join->local);
 	if (join->leader_archives && ha_local_setting_if_known(&join->local, "archive_mode", mode, &(HaFault){0}) &&
 		strcmp(mode, "off") == 0)
-		ha_command_say("the leader archives its WAL, and this server would not when it leads: set that up here");
-	ha_command_say("it keeps its own settings: pg_haops config diff compares them with the leader's");
+		ha_command_say("the leader archives WAL, but archive_mode is off on this server; configure archiving, or "
+					   "it will stop when this server becomes the leader");
+	ha_command_say("this server keeps its own settings; run pg_haops config diff to compare them with the leader's");
 }
 
 /* Behind NAT the web port cannot be at the advertised address: it listens where PostgreSQL does. */
@@ -575,7 +592,9 @@ ha_join_drop_old_slot(HaJoin *join)
 		return;
 	if (!ha_pgconn_value(ha_member_target(&join->contact.key, leader), HA_SQL(sql, join->old_slot), dropped,
 						 sizeof(dropped), &fault))
-		ha_command_say("could not drop its former slot %s, which keeps WAL: %s", join->old_slot, fault.text);
+		ha_command_say("could not drop this standby's former replication slot %s, which still retains WAL on the "
+					   "leader: %s",
+					   join->old_slot, fault.text);
 	else if (dropped[0] != '\0')
-		ha_command_say("dropped its former slot %s on %s", dropped, leader->name);
+		ha_command_say("dropped this standby's former replication slot %s on %s", dropped, leader->name);
 }

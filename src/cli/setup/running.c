@@ -42,7 +42,7 @@ pg_ctl(const HaRunning *running, const char *verb, const char *option, HaFault *
 	if (ha_process_run(&(HaProcessJob){.argv = argv, .keep_environment = true, .limit_us = PG_CTL_US}, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
-	return ha_fault(fault, "check whether it runs", "could not %s the server: pg_ctl %s", verb, why);
+	return ha_fault(fault, "check whether the server is running", "could not %s the server: pg_ctl %s", verb, why);
 }
 
 /* A unit cannot stop a server that somebody else has started, so pg_ctl comes second. */
@@ -77,7 +77,7 @@ ha_running_restore(const HaRunning *running)
 								 ha_path("--log=%s/server.log", running->local->data);
 	ha_process_clear_interrupt();
 	if (ha_server_is_managed() ? ha_server_start(&fault) : pg_ctl(running, "restart", log.text, &fault))
-		ha_command_say("the server runs again as before, without pg_haops");
+		ha_command_say("restarted the server with its previous configuration, without pg_haops");
 	else
 		ha_command_warn(&fault);
 }

@@ -29,7 +29,7 @@ ha_standbys_find(HaStandbys *standbys, const HaLocal *local)
 	reach = (HaReach){.places.data = local->data, .is_standalone = true, .limit_us = ASK_US};
 	result = ha_pgconn_query(ha_databases_target(&reach, NULL, NULL, "pg_haops create"), HA_SQL(STANDBYS_SQL), &fault);
 	if (result == NULL)
-		ha_command_say("could not list the server's standbys, which keep replaying all the same: %s", fault.text);
+		ha_command_say("could not list the server's standbys, but they will continue to replicate: %s", fault.text);
 	for (int row = 0; row < PQntuples(result) && standbys->count < HA_MEMBERS_MAX; row++)
 		snprintf(standbys->host[standbys->count++], HA_HOST_SIZE, "%s", ha_pgconn_text(result, row, 0));
 	PQclear(result);
@@ -61,18 +61,21 @@ ha_standbys_tell_commands(const HaStandbys *standbys, const HaLocal *local, cons
 	for (int i = 0; i < standbys->count; i++)
 	{
 		if (strcmp(standbys->host[i], first->sql_host) == 0)
-			printf("For the standby on this machine, with its data directory for DIR:\n"
+			printf("For the standby on this machine (replace DIR with its data directory):\n"
 				   "  %s%s join -D DIR --name standby%d --through %s --key key --restart%s\n",
 				   sudo, program().text, i + 1, through.text, service);
 		else
 			printf("On the standby %s%s:\n  %s%s join%s --through %s --key key --restart%s\n", standbys->host[i],
-				   data.text[0] != '\0' ? ", if its data directory is the same" : "", sudo, program().text, data.text,
-				   through.text, service);
+				   data.text[0] != '\0' ? " (change -D if its data directory differs)" : "", sudo, program().text,
+				   data.text, through.text, service);
 	}
 	if (standbys->count == 0)
-		printf("On each further node:\n  %s%s join%s --through %s --key key%s\n", sudo, program().text,
-			   data.text[0] != '\0' ? data.text : " --replace", through.text, as_service ? service : " --start");
+		printf("On each additional node:\n"
+			   "  %s%s join%s --through %s --key key%s\n",
+			   sudo, program().text, data.text[0] != '\0' ? data.text : " --replace", through.text,
+			   as_service ? service : " --start");
 	if (needs_witness && standbys->count < 2)
-		printf("With two nodes, on a third machine:\n  %s%s witness --through %s --key key%s\n", sudo, program().text,
-			   through.text, as_service ? service : " -D witness");
+		printf("If the cluster has only two nodes, add a witness on a third machine:\n"
+			   "  %s%s witness --through %s --key key%s\n",
+			   sudo, program().text, through.text, as_service ? service : " -D witness");
 }

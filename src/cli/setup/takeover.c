@@ -77,9 +77,10 @@ share_rules(const HaLocal *local, HaAuthFileKind kind, const char *rules, char c
 	for (HaSpan line; in_force && ha_conf_next(&rest, &line);)
 		in_force = memmem(file, strlen(file), line.at, (size_t) line.length) != NULL;
 	if (in_force && ha_auth_rules_add(kind, rules, changes))
-		ha_command_say("Patroni's rules of %s become those of the cluster", ha_auth_rules_name(kind));
+		ha_command_say("Patroni's %s rules are carried over as cluster-wide rules", ha_auth_rules_name(kind));
 	else if (rules[0] != '\0')
-		ha_command_say("NOT carried over: the rules of %s in etcd; each node keeps its file", ha_auth_rules_name(kind));
+		ha_command_say("NOT carried over: Patroni's %s rules in etcd; each node keeps its own file",
+					   ha_auth_rules_name(kind));
 	free(file);
 }
 
@@ -89,7 +90,7 @@ ha_takeover_check(const HaTakeover *takeover, const HaLocal *local, const HaCont
 {
 	if (control->system_id != takeover->patroni.system_id)
 		return ha_fault(fault, "check the scope and --data",
-						"Patroni's cluster %s has the system identifier %" PRIu64 ", this server %" PRIu64,
+						"Patroni's cluster %s has the system identifier %" PRIu64 ", but this server has %" PRIu64,
 						takeover->scope, takeover->patroni.system_id, control->system_id);
 	for (HaAuthFileKind kind = 0; kind < HA_AUTH_FILE_KINDS; kind++)
 		share_rules(local, kind, takeover->patroni.rules[kind], changes);
@@ -113,8 +114,8 @@ ha_takeover_await_expiry(const HaTakeover *takeover, HaFault *fault)
 		if (first)
 			ha_command_say("waiting up to %d s for Patroni's keys to expire; the server keeps running", limit_s);
 		if (ha_clock_boot_us() >= until_us || !ha_process_pause(AGAIN_US))
-			return ha_fault(fault, "stop and disable it on every node; nothing was changed", "Patroni still runs on %s",
-							now.member_count > 0 ? now.member[0].name : now.leader);
+			return ha_fault(fault, "stop and disable Patroni on every node; nothing was changed",
+							"Patroni is still running on %s", now.member_count > 0 ? now.member[0].name : now.leader);
 	}
 	return false;
 }
@@ -122,15 +123,16 @@ ha_takeover_await_expiry(const HaTakeover *takeover, HaFault *fault)
 void
 ha_takeover_tell_first_steps(const HaTakeover *takeover, const char *name, const char *address, const char *peer)
 {
-	printf("Nothing was found in the way. Keep these steps: Patroni's list of members expires when it stops.\n\n"
+	printf("No problems found. Save this output, because Patroni's list of members expires when Patroni stops.\n"
+		   "\n"
 		   "Run patronictl pause --wait, then stop and disable Patroni on every node.\n"
-		   "Here, repeat this command without --dry-run; it restarts the server. Its options include:\n"
+		   "Then repeat this command here without --dry-run. It will restart the server. Include these options:\n"
 		   "  --name %s --address %s --peer %s\n",
 		   name, address, peer);
 	if (takeover->primary != NULL && takeover->primary->web_tags[0] != '\0')
 		printf("  --set 'pg_haops.web_tags=%s'\n", takeover->primary->web_tags);
 	if (takeover->patroni.sync > 0)
-		puts("Commits wait for no standby until the first one has joined.");
+		puts("Commits are not synchronous until the first standby has joined.");
 }
 
 static void
@@ -151,7 +153,7 @@ tell_primary(const HaPatroniMember *member)
 
 	if (member->priority < 0 && !member->never_sync && !member->clone_from && member->lost_tags[0] == '\0')
 		return;
-	printf("For the tags of %s, when the standbys have joined:\n", name.text);
+	printf("To carry over the tags of %s, run these commands after the standbys have joined:\n", name.text);
 	if (member->priority >= 0)
 		printf("  pg_haops priority %s %d\n", name.text, member->priority);
 	tell_tags(member, name.text);
@@ -175,20 +177,27 @@ ha_takeover_tell_standbys(const HaTakeover *takeover, const HaLocal *local, cons
 {
 	const HaPatroni *patroni = &takeover->patroni;
 
-	printf("\nOn each standby, copy %s to ./key, and run its commands.\n", local->key_file);
+	printf("\n"
+		   "Copy %s to ./key on each standby, then run the commands for that standby.\n",
+		   local->key_file);
 	for (const HaPatroniMember *member = patroni->member; member < patroni->member + patroni->member_count; member++)
 		if (patroni->leader[0] != '\0' && strcmp(member->name, patroni->leader) != 0)
 			tell_standby(member, peer, as_service);
 	if (takeover->primary != NULL)
 		tell_primary(takeover->primary);
 	if (patroni->leader[0] == '\0')
-		puts("Patroni's list of members has expired: use the commands of the dry run. Without one, give --priority 0\n"
-			 "for nofailover, and set the tags with pg_haops tag and pg_haops.web_tags.");
-	puts("Then remove Patroni from every node: if it starts again, it takes pg_haops out of postgresql.conf.");
+		puts("Patroni's list of members has expired: use the commands that --dry-run printed. If you do not have "
+			 "them,\n"
+			 "run pg_haops join on each standby, with --priority 0 for nofailover, and set the other tags with\n"
+			 "pg_haops tag and pg_haops.web_tags.");
+	puts("Then remove Patroni from every node: if Patroni starts again, it removes pg_haops from postgresql.conf.");
 	if (patroni->sync > 0 && patroni->sync_strict)
-		printf("For synchronous_mode_strict:\n  pg_haops sync %d --at-least 1\n", patroni->sync);
+		printf("To carry over synchronous_mode_strict:\n"
+			   "  pg_haops sync %d --at-least 1\n",
+			   patroni->sync);
 	if (patroni->lost_options[0] != '\0')
 		printf("NOT carried over from Patroni's configuration: %s. See docs/migration.md.\n", patroni->lost_options);
 	if (patroni->permanent_slots)
-		puts("Patroni's permanent slots stay on this server; pg_haops doctor says whether they survive a failover.");
+		puts("Patroni's permanent slots remain on this server; run pg_haops doctor to check whether they survive a "
+			 "failover.");
 }

@@ -25,7 +25,9 @@ ha_vacate_open(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 	if (ha_local_open_new(local, places, fault))
 		return true;
 	if (holds_server(places->data) && fault->code == HA_FAULT_DIRECTORY_NOT_EMPTY)
-		snprintf(fault->hint, sizeof(fault->hint), "it holds a server that is no standby: --replace moves it aside");
+		snprintf(fault->hint, sizeof(fault->hint),
+				 "add --replace to move the existing server's data directory to DIR.before-join and "
+				 "copy the leader");
 	return false;
 }
 
@@ -40,31 +42,37 @@ ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, bool wal_placed, HaFa
 		return true;
 	kept = ha_path("%s.before-join", data);
 	if (geteuid() == 0)
-		return ha_fault(fault, NULL, "\"%s\" belongs to no user who could run PostgreSQL", data);
+		return ha_fault(fault, NULL, "\"%s\" is not owned by a user that can run PostgreSQL", data);
 	if (ha_files_exists(kept.text))
 		return ha_fault(fault,
-						"move it away, or remove it; only if that join was interrupted, empty the data directory "
-						"instead",
-						"\"%s\" holds the server that an earlier join has replaced", kept.text);
+						"move or remove that directory; but if the earlier join was interrupted, keep that "
+						"directory and empty the data directory instead",
+						"\"%s\" already exists, and contains the data directory that an earlier join replaced",
+						kept.text);
 	if (ha_local_is_of_member(data, ha_path("%s/postgresql.conf", data).text))
 		return ha_fault(fault,
-						"if it was removed, run pg_haops uninstall first; else pg_haops rejoin --clone copies it "
-						"again",
-						"\"%s\" is a member of a cluster, or was one", data);
+						"if the member was removed from its cluster, run pg_haops uninstall first; otherwise run "
+						"pg_haops rejoin --clone to copy the leader again",
+						"\"%s\" is a current or former member of a cluster", data);
 	if (!wal_placed && ha_files_is_apart(ha_path("%s/pg_wal", data).text))
-		return ha_fault(fault, "give --wal-directory: an empty directory there, or DATA/pg_wal to have it inside",
-						"the WAL of \"%s\" lies elsewhere, and stays with it", data);
-	if (ha_pgdata_in_use(data, &pid) && !ha_server_is_managed())
-		return ha_fault(fault, "stop it with pg_ctl stop -m fast", "a server (process %d) runs in \"%s\"", (int) pid,
+		return ha_fault(fault,
+						"specify --wal-directory: an empty directory on the WAL volume, or DATA/pg_wal to "
+						"store WAL in the data directory",
+						"the WAL of \"%s\" is stored outside the data directory, and cannot be reused for the new "
+						"member",
 						data);
+	if (ha_pgdata_in_use(data, &pid) && !ha_server_is_managed())
+		return ha_fault(fault, "stop the server with pg_ctl stop -m fast", "a server (process %d) is running in \"%s\"",
+						(int) pid, data);
 	if (ha_pgdata_in_use(data, &pid) && !(vacated->stopped = ha_server_stop(fault)))
 		return false;
 	if (rename(data, kept.text) != 0)
-		return ha_fault(fault, "empty it yourself, and join without --replace", "\"%s\" can't be renamed: %s", data,
-						strerror(errno));
+		return ha_fault(fault, "empty the directory manually, then join without --replace",
+						"could not rename \"%s\": %s", data, strerror(errno));
 	vacated->kept = kept;
-	ha_command_say("the server that was here is kept as \"%s\"", kept.text);
-	return mkdir(data, 0700) == 0 || ha_fault(fault, NULL, "\"%s\" can't be made: %s", data, strerror(errno));
+	ha_command_say("moved the existing data directory to \"%s\"", kept.text);
+	return mkdir(data, 0700) == 0 ||
+		ha_fault(fault, NULL, "could not create directory \"%s\": %s", data, strerror(errno));
 }
 
 void
@@ -73,9 +81,10 @@ ha_vacate_undo(const HaVacated *vacated)
 	HaFault fault = {.text = ""};
 
 	if (vacated->kept.text[0] != '\0' && rename(vacated->kept.text, vacated->data.text) != 0)
-		ha_fault(&fault, NULL, "\"%s\" can't be moved back: %s", vacated->kept.text, strerror(errno));
+		ha_fault(&fault, NULL, "could not move \"%s\" back to its original location: %s", vacated->kept.text,
+				 strerror(errno));
 	else if (vacated->kept.text[0] != '\0')
-		ha_command_say("the server that was here is back in its place");
+		ha_command_say("moved the previous data directory back to its original location");
 	if (fault.text[0] != '\0' || (vacated->stopped && !ha_server_start(&fault)))
 		ha_command_warn(&fault);
 }
