@@ -33,16 +33,17 @@ static const HaOption options[] =
 	 {"restart", HA_OPTION_FLAG, &restart, NULL,
 	  "restart a running server under the unit now;\non the leader this causes a failover"},
 	 {"log", HA_OPTION_TEXT, &log_file, "FILE",
-	  "log file of a new unit; default: the present one,\nor else the journal"},
+	  "log file for a new unit; default: the server's\n"
+	  "current log file, or else the journal"},
 	 {"remove", HA_OPTION_FLAG, &removes, NULL, "remove the unit; for a backup server, DIR is its\nrepository"},
 	 {"config", HA_OPTION_TEXT, &places.config, "DIR", "directory of postgresql.conf, if not the data directory"},
 	 {"programs", HA_OPTION_TEXT, &places.programs, "DIR", "directory of PostgreSQL's programs"},
 	 {0}};
 
 static const HaCommand command = {"service", "[OPTION]...",
-								  "Lets systemd start a node or a witness at boot, and again after a crash. A server\n"
-								  "that has a unit keeps it, and gets a drop-in. A stopped member is started.\n"
-								  "Run this as root.",
+								  "Lets systemd start a node or a witness at boot, and restart it after a crash.\n"
+								  "If the server already has a unit, a drop-in file is added to that unit.\n"
+								  "A stopped member is started. Run this as root.",
 								  options};
 
 static bool
@@ -52,17 +53,17 @@ remove_unit(HaFault *fault)
 
 	unit.directory = ha_machine_absolute(places.data);
 	if (!ha_unit_find_own(&unit) && strcmp(unit.directory.text, HA_WITNESS_STATE) != 0)
-		return ha_fault(fault, "name its directory with --data", "pg_haops has written no unit for \"%s\"",
-						places.data);
+		return ha_fault(fault, "specify the service's directory with --data",
+						"could not find a systemd unit that pg_haops created for \"%s\"", places.data);
 	if (unit.name[0] == '\0') /* The package has installed the unit. */
 		snprintf(unit.name, sizeof(unit.name), HA_UNIT_WITNESS);
 	if (strncmp(unit.name, "pg_haops-node", strlen("pg_haops-node")) == 0 && ha_pgdata_in_use(places.data, &(pid_t){0}))
-		return ha_fault(fault, ha_path("stop it first: systemctl stop %s", unit.name).text, "a server runs in \"%s\"",
-						places.data);
+		return ha_fault(fault, ha_path("stop the server first: systemctl stop %s", unit.name).text,
+						"a server is running in \"%s\"", places.data);
 	if (!ha_unit_remove(&unit, fault))
 		return false;
 	if (strstr(unit.file.text, ".service.d/") != NULL)
-		printf("removed \"%s\"; %s stays\n", unit.file.text, unit.name);
+		printf("removed the drop-in file \"%s\"; the unit %s remains\n", unit.file.text, unit.name);
 	else
 		printf("%s is stopped, and no longer starts at boot\n", unit.name);
 	return true;
@@ -100,8 +101,8 @@ install_server(HaFault *fault)
 		!ha_local_open(&local, &places, fault))
 		return false;
 	if (!ha_local_is_member(&local))
-		return ha_fault(fault, "give --service to pg_haops create or pg_haops join", "\"%s\" is no member of a cluster",
-						local.data);
+		return ha_fault(fault, "run pg_haops create or pg_haops join with --service",
+						"\"%s\" is not a member of a cluster", local.data);
 	ha_running_look(&running, &local, log_file);
 	if (!ha_server_keeps_command_line() && !ha_settings_check_last_start(&local, &(HaSettingsWishes){0}, true, fault))
 		return false;

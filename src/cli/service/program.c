@@ -42,8 +42,8 @@ make_account(const char *user, HaFault *fault)
 	if (getpwnam(user) != NULL)
 		return getpwnam(user);
 	ha_process_end_text(&end, why, sizeof(why));
-	ha_fault(fault, "create that account, and run this again", "could not create the account %s: useradd %s", user,
-			 why);
+	ha_fault(fault, "create the account manually, then run this command again",
+			 "could not create the account %s: useradd %s", user, why);
 	return NULL;
 }
 
@@ -76,7 +76,7 @@ can_run_program(const HaUnit *unit, HaFault *fault)
 
 	return (realpath("/proc/self/exe", program.text) != NULL && access(program.text, X_OK) == 0) ||
 		ha_fault(fault, "run make install, and use the installed program",
-				 "the account %s cannot run this program where it lies", unit->user);
+				 "the account %s cannot execute pg_haops from its current location", unit->user);
 }
 
 HaExit
@@ -106,9 +106,10 @@ ha_program_install(const HaCommand *command, const HaUnit *unit, bool (*prepare)
 	(void) ha_process_pause(SETTLE_US);
 	if (!ha_unit_control(unit, "is-active", &fault))
 	{
-		ha_fault(&fault, ha_path("see journalctl -u %s", unit->name).text, "%s was started, but has ended", unit->name);
+		ha_fault(&fault, ha_path("see journalctl -u %s", unit->name).text, "%s was started, but has exited",
+				 unit->name);
 		return ha_command_fail(command, &fault);
 	}
-	ha_command_say("%s runs now, and starts at boot; journalctl -u %s shows its log", unit->name, unit->name);
+	ha_command_say("%s is running, and will start at boot; for its log, see journalctl -u %s", unit->name, unit->name);
 	return HA_EXIT_OK;
 }

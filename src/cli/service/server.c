@@ -76,7 +76,7 @@ start_root_child(bool may_install, HaFault *fault)
 	pid_t pid = socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) == 0 ? fork() : -1;
 
 	if (pid < 0)
-		return ha_fault(fault, NULL, "no process can be started: %s", strerror(errno));
+		return ha_fault(fault, NULL, "could not start a process: %s", strerror(errno));
 	close(pair[pid == 0 ? 0 : 1]);
 	root_socket = pair[0];
 	if (pid > 0)
@@ -130,7 +130,7 @@ request(Order *order, HaFault *fault)
 			continue;
 	}
 	if (root_socket >= 0 && count != sizeof(outcome))
-		return ha_fault(fault, NULL, "the process that controls the service has ended");
+		return ha_fault(fault, NULL, "the helper process that controls the service exited unexpectedly");
 	memcpy(unit.name, outcome.unit, sizeof(unit.name));
 	if (outcome.fault.text[0] != '\0')
 		*fault = outcome.fault;
@@ -194,9 +194,9 @@ ha_server_install(const HaLocal *local, const char *log, HaFault *fault)
 						  log != NULL ? ha_machine_absolute(log) : (HaPath){""}},
 				 fault))
 		return false;
-	ha_command_say("%s starts the server at boot, and again after a crash", unit.name);
+	ha_command_say("%s will start the server at boot, and restart it after a crash", unit.name);
 	if (is_new)
-		ha_command_say("its log is in %s; if a script has started it at boot until now, remove that script",
+		ha_command_say("for the server log, see %s; if a script also starts this server at boot, remove that script",
 					   log != NULL ? log : ha_path("journalctl -u %s", unit.name).text);
 	return true;
 }
@@ -218,7 +218,7 @@ ha_server_remove(HaFault *fault)
 	if (!request(&(Order){REMOVE}, fault))
 		return false;
 	printf("removed \"%s\"%s\n", own.file.text,
-		   strstr(own.file.text, ".service.d/") != NULL ? "" : ", so nothing starts this server at boot");
+		   strstr(own.file.text, ".service.d/") != NULL ? "" : "; this server no longer starts at boot");
 	return true;
 }
 
@@ -234,8 +234,10 @@ ha_server_tell_unmanaged(const HaLocal *local)
 		return;
 	if (ha_files_is_directory("/run/systemd/system"))
 		ha_command_say(
-			"nothing will restart this server after a crash%s; as root, run: pg_haops service -D %s --restart",
+			"no service manager will restart the running server after a crash%s; as root, run: pg_haops service -D "
+			"%s --restart",
 			unit.name[0] != '\0' ? "" : " or a reboot", ha_command_quoted(local->data).text);
 	else
-		ha_command_say("nothing will restart this server after a crash or a reboot: this machine has no systemd");
+		ha_command_say("systemd is not running on this machine; make sure that another service manager restarts "
+					   "this server after a crash or a reboot");
 }

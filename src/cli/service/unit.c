@@ -40,8 +40,10 @@ ha_unit_check_manager(HaFault *fault)
 	if (geteuid() != 0)
 		return ha_fault(fault, "run the command with sudo", "only root can change a systemd service");
 	return systemctl("show", "--property=Version", &(HaFault){0}) ||
-		ha_fault(fault, "leave out --service, and let this machine's own service manager start and restart the program",
-				 "systemd does not run on this machine");
+		ha_fault(fault,
+				 "use this machine's own service manager to start and restart the program, instead of "
+				 "--service or pg_haops service",
+				 "systemd is not running on this machine");
 }
 
 /* ---- Files of ours ---- */

@@ -79,13 +79,14 @@ begin(HaUnit *unit, HaPath file, HaFault *fault)
 	HaPath served = ha_unit_directory_of(file.text);
 
 	if (strpbrk(unit->directory.text, "\n\r\\") != NULL)
-		return ha_fault(fault, NULL, "a service cannot use a directory with a line end or a backslash in its path");
+		return ha_fault(fault, NULL, "a service cannot use a directory with a newline or a backslash in its path");
 	if (served.text[0] != '\0' && strcmp(served.text, unit->directory.text) != 0)
-		return ha_fault(fault, ha_path("pg_haops service --remove -D %.400s removes it", served.text).text,
-						"the unit %s already exists, and serves \"%s\"", unit->name, served.text);
+		return ha_fault(fault,
+						ha_path("to remove that unit, run pg_haops service --remove -D %.400s", served.text).text,
+						"the unit %s already exists for another directory, \"%s\"", unit->name, served.text);
 	if (served.text[0] == '\0' && ha_files_exists(file.text))
-		return ha_fault(fault, "remove that file, or leave out --service and use that unit",
-						"\"%s\" already exists, and pg_haops has not written it", file.text);
+		return ha_fault(fault, "remove that file, or keep using that unit without --service or pg_haops service",
+						"\"%s\" already exists, and was not created by pg_haops", file.text);
 	unit->file = file;
 	unit->text[0] = '\0';
 	add(unit, HA_UNIT_MARK "%s\n# Make your own changes with: systemctl edit %s\n\n", unit->directory.text, unit->name);
@@ -223,7 +224,9 @@ ha_unit_describe_server(HaUnit *unit, const char *programs, const char *config, 
 	if (unit->name[0] != '\0' && fnmatch("pg_haops-node*.service", unit->name, 0) != 0)
 		return describe_drop_in(unit, fault);
 	if (programs[0] != '/' || config[0] != '/')
-		return ha_fault(fault, NULL, "a service needs the absolute paths of the programs and the configuration");
+		return ha_fault(fault, NULL,
+						"a service requires absolute paths for the program directory and the configuration "
+						"directory");
 	for (int number = 1; unit->name[0] == '\0'; number++)
 	{
 		HaPath name = number == 1 ? ha_path("pg_haops-node.service") : ha_path("pg_haops-node%d.service", number);
@@ -256,7 +259,7 @@ describe_program(HaUnit *unit, const char *description, const char *const *argum
 	HaPath program;
 
 	if (realpath("/proc/self/exe", program.text) == NULL)
-		return ha_fault(fault, NULL, "the path of this program is not known");
+		return ha_fault(fault, NULL, "could not determine the path of the pg_haops program");
 	if (!begin_own(unit, description, fault))
 		return false;
 	add_command(unit, program.text, arguments);
