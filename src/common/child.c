@@ -49,7 +49,9 @@ become(const HaChildOptions *options, int output, pid_t parent)
 		(options->cell != NULL && !ha_cell_enter(options->cell)))
 		give_up(strerror(errno));
 	execve(options->argv[0], options->argv, options->environment);
-	give_up(errno == ENOENT ? "there is no such program" : errno == EACCES ? "it may not be run" : strerror(errno));
+	give_up(errno == ENOENT		? "the program or its interpreter does not exist" :
+				errno == EACCES ? "no permission to execute the program" :
+								  strerror(errno));
 }
 
 /* ---- In the parent ---- */

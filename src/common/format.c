@@ -19,7 +19,7 @@ ha_format_check(const char *what, const char *path, long long found, int support
 		return ha_fault_lasting(fault, "see docs/reference/compatibility.md", "%s \"%s\" has an invalid format marker",
 								what, path);
 	return found <= supported ||
-		ha_fault_lasting(fault, "install the newer version of pg_haops that wrote it",
+		ha_fault_lasting(fault, "install the newer version of pg_haops that wrote this format",
 						 "%s \"%s\" has format %lld, but pg_haops %s supports only formats up to %d", what, path, found,
 						 HA_VERSION, supported);
 }
@@ -38,5 +38,6 @@ bool
 ha_format_mark_member(const char *state_directory, HaFault *fault)
 {
 	return ha_files_write_line(state_directory, HA_FORMAT_MEMBER_FILE, ha_path("%d", HA_FORMAT_MEMBER).text) ||
-		ha_fault(fault, NULL, "could not write \"%s/" HA_FORMAT_MEMBER_FILE "\": %s", state_directory, strerror(errno));
+		ha_fault(fault, NULL, "could not write file \"%s/" HA_FORMAT_MEMBER_FILE "\": %s", state_directory,
+				 strerror(errno));
 }

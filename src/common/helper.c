@@ -98,9 +98,9 @@ say_end(HaHelper *helper)
 	size_t bytes = child->output_bytes;
 
 	if (child->signal != 0)
-		ha_text_format(&text, "pg_haops %s was ended by signal %d", helper->command, child->signal);
+		ha_text_format(&text, "pg_haops %s was terminated by signal %d", helper->command, child->signal);
 	else
-		ha_text_format(&text, "pg_haops %s ended with status %d", helper->command, child->exit_code);
+		ha_text_format(&text, "pg_haops %s exited with code %d", helper->command, child->exit_code);
 	while (bytes > 0 && child->output[bytes - 1] == '\n')
 		bytes--;
 	if (bytes > 0)
@@ -121,8 +121,7 @@ ha_helper_serve(HaHelper *helper, HaNow now)
 	}
 	if (now.mono_us < helper->start_us || start(helper, now))
 		return false;
-	snprintf(helper->error, sizeof(helper->error), "pg_haops %s can't be started: %s", helper->command,
-			 strerror(errno));
+	snprintf(helper->error, sizeof(helper->error), "could not start pg_haops %s: %s", helper->command, strerror(errno));
 	rest(helper, now);
 	return true;
 }

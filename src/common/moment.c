@@ -13,7 +13,7 @@
 #include "common/pure/quantity.h"
 
 #define SECOND_US INT64_C(1000000)
-#define FORM "write it as 2026-12-24 18:30:00+08, or with a zone such as Asia/Shanghai"
+#define FORM "write the time as 2026-12-24 18:30:00+08, or with a time zone such as Asia/Shanghai"
 #define LENGTH_MAX_US (3660 * 86400 * SECOND_US)
 
 static bool
@@ -118,18 +118,22 @@ parse(const char *text, bool zone_names, int64_t *wall_us, HaFault *fault)
 	int count = 1;
 
 	if (rest == NULL || length >= sizeof(zone) || rest[length + strspn(rest + length, " \t\r\n")] != '\0')
-		return ha_fault(fault, FORM, "\"%.40s\" is no time", text);
+		return ha_fault(fault, FORM, "\"%.40s\" is not a valid time", text);
 	snprintf(zone, sizeof(zone), "%.*s", (int) length, rest);
 	if (read_offset(zone, &offset))
 		seconds = timegm(&parts) - offset;
 	else if (zone_names && is_zone_name(zone))
 		count = readings_in(zone, &parts, &seconds);
 	else if ((count = local_readings(&parts, zone, &seconds)) == 0 && zone[0] != '\0')
-		return ha_fault(fault, FORM, "time zone \"%s\" is unknown or ambiguous, and is not this machine's at that time",
+		return ha_fault(fault, FORM,
+						"time zone \"%s\" is unknown or ambiguous, and is not this machine's time zone at "
+						"the specified time",
 						zone);
 	if (count != 1)
-		return ha_fault(fault, FORM, "the clocks of %s showed %.40s %s",
-						zone[0] != '\0' ? zone : "this machine's time zone", text, count == 0 ? "never" : "twice");
+		return ha_fault(fault, FORM,
+						count == 0 ? "time \"%.40s\" does not occur in %s" :
+									 "time \"%.40s\" is ambiguous: it occurs twice in %s",
+						text, zone[0] != '\0' ? zone : "this machine's time zone");
 	*wall_us = seconds * SECOND_US + fraction_us;
 	return true;
 }

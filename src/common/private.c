@@ -129,11 +129,13 @@ ha_private_may_claim(const char *directory, HaFault *fault)
 		length--; /* lstat() would follow the link */
 	snprintf(name, sizeof(name), "%.*s", (int) length, directory);
 	if (lstat(name, &link) != 0)
-		return errno == ENOENT || ha_fault(fault, NULL, "\"%s\" can't be looked at: %s", name, strerror(errno));
+		return errno == ENOENT || ha_fault(fault, NULL, "could not access \"%s\": %s", name, strerror(errno));
 	if ((link.st_uid == geteuid() || link.st_uid == 0) && (stat(name, &about) != 0 || about.st_uid == geteuid()))
 		return true;
-	return ha_fault(fault, "change its owner to the account that runs the member, and run pg_haops as that account",
-					"\"%s\" belongs to another account", name);
+	return ha_fault(fault,
+					"change the directory's owner to the account that runs the member, and run pg_haops as "
+					"that account",
+					"directory \"%s\" belongs to another account", name);
 }
 
 /* What another account has put there while it was open to him. */
@@ -143,14 +145,14 @@ holds_ours_only(const char *directory, HaFault *fault)
 	DIR *dir = opendir(directory);
 	const struct dirent *entry;
 	struct stat about;
-	bool ok = dir != NULL || ha_fault(fault, NULL, "\"%s\" can't be read: %s", directory, strerror(errno));
+	bool ok = dir != NULL || ha_fault(fault, NULL, "could not open directory \"%s\": %s", directory, strerror(errno));
 
 	while (ok && (entry = readdir(dir)) != NULL)
 	{
 		if (strcmp(entry->d_name, "..") != 0 && fstatat(dirfd(dir), entry->d_name, &about, AT_SYMLINK_NOFOLLOW) == 0 &&
 			about.st_uid != geteuid() && about.st_uid != 0)
-			ok = ha_fault(fault, "look at them with ls -la, and remove them", "\"%s\" holds files of another account",
-						  directory);
+			ok = ha_fault(fault, "list the files with ls -la, and remove those of other accounts",
+						  "directory \"%s\" contains files that belong to another account", directory);
 	}
 	if (dir != NULL)
 		closedir(dir);
@@ -163,12 +165,13 @@ ha_private_claim(const char *directory, HaFault *fault)
 	struct stat about;
 
 	if (!ha_files_make_directory(directory, 0700))
-		return ha_fault(fault, NULL, "the directory \"%s\" can't be made: %s", directory, strerror(errno));
+		return ha_fault(fault, NULL, "could not create directory \"%s\": %s", directory, strerror(errno));
 	if (!ha_private_may_claim(directory, fault))
 		return false;
 	if (stat(directory, &about) == 0 && ((about.st_mode & 0022) == 0 || chmod(directory, about.st_mode & 07755) == 0))
 		return holds_ours_only(directory, fault);
-	return ha_fault(fault, NULL, "\"%s\" can't be closed to others: %s", directory, strerror(errno));
+	return ha_fault(fault, NULL, "could not remove write permission for group and others from directory \"%s\": %s",
+					directory, strerror(errno));
 }
 
 bool
@@ -183,8 +186,8 @@ ha_private_is_ours(const char *directory, HaFault *fault)
 	struct stat about;
 
 	if (stat(directory, &about) == 0 && (about.st_mode & S_IWOTH) != 0)
-		return ha_fault(fault, "check the directory's contents, then run chmod o-w on it",
-						"everybody may write to \"%s\"", directory);
+		return ha_fault(fault, "check the directory's contents, then run chmod o-w on the directory",
+						"directory \"%s\" is writable by all users", directory);
 	return holds_ours_only(directory, fault);
 }
 

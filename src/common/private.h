@@ -50,6 +50,6 @@ extern bool ha_private_is_ours(const char *directory, HaFault *fault);
  */
 extern bool ha_private_revoke_group(const char *path);
 
-#define HA_PRIVATE_REVOKED "removed the group's permissions, as a volume mount adds them, from keys and state"
+#define HA_PRIVATE_REVOKED "removed group permissions, which a volume mount can add, from the key and state files"
 
 #endif

@@ -261,13 +261,13 @@ ha_process_end_text(const HaProcessEnd *end, char *text, size_t size)
 	if (end->interrupted)
 		snprintf(text, size, "was interrupted");
 	else if (end->given_up)
-		snprintf(text, size, "was given up%s%s", colon, end->tail);
+		snprintf(text, size, "was canceled%s%s", colon, end->tail);
 	else if (end->timed_out)
-		snprintf(text, size, "took too long and was ended%s%s", colon, end->tail);
+		snprintf(text, size, "timed out and was terminated%s%s", colon, end->tail);
 	else if (end->signal != 0)
-		snprintf(text, size, "was ended by signal %d%s%s", end->signal, colon, end->tail);
+		snprintf(text, size, "was terminated by signal %d%s%s", end->signal, colon, end->tail);
 	else
-		snprintf(text, size, "ended with exit code %d%s%s", end->exit_code, colon, end->tail);
+		snprintf(text, size, "exited with code %d%s%s", end->exit_code, colon, end->tail);
 }
 
 /* ---- Other processes ---- */

@@ -22,8 +22,8 @@ static const char *const wrongs[HA_PRIVATE_COUNT] = {
 	[HA_PRIVATE_LINK] = "the file is a symbolic link",
 	[HA_PRIVATE_NOT_A_FILE] = "the file is not a regular file",
 	[HA_PRIVATE_OWNER] = "the file belongs to another user",
-	[HA_PRIVATE_RIGHTS] = "the file may be read or written by others: set its mode to 0600",
-	[HA_PRIVATE_DIRECTORY] = "the file lies in a directory that everybody may write to",
+	[HA_PRIVATE_RIGHTS] = "the file is accessible to group or others: set its mode to 0600",
+	[HA_PRIVATE_DIRECTORY] = "the file is in a directory that is writable by all users",
 	[HA_PRIVATE_FAILED] = HA_SECRET_FAILED,
 };
 
@@ -47,7 +47,7 @@ ha_secret_take_line(char *text, size_t length)
 	memmove(text, text + start, length - start);
 	text[length - start] = '\0';
 	if (strlen(text) != length - start || strpbrk(text, "\r\n") != NULL)
-		return "the file does not hold one line of text";
+		return "the file must contain exactly one line of text";
 	return NULL;
 }
 

@@ -127,7 +127,7 @@ ha_task_succeeded(const HaTask *task, HaFault *fault)
 	if (task->end.exit_code == 0 && !task->end.interrupted)
 		return true;
 	ha_process_end_text(&task->end, why, sizeof(why));
-	return ha_fault(fault, NULL, "%s %s", task->name, why);
+	return ha_fault(fault, NULL, "program \"%s\" %s", task->name, why);
 }
 
 void

@@ -23,7 +23,7 @@ static void
 put(Splitter *splitter, char c)
 {
 	if (splitter->used >= sizeof(splitter->argv->bytes))
-		splitter->error = "It is too long.";
+		splitter->error = "The command is too long.";
 	else
 		splitter->argv->bytes[splitter->used++] = c;
 }
@@ -56,7 +56,7 @@ split_word(Splitter *splitter)
 
 	if (argv->count == HA_ARGV_WORDS_MAX)
 	{
-		splitter->error = "It has too many words.";
+		splitter->error = "The command has too many arguments.";
 		return;
 	}
 	argv->word[argv->count++] = argv->bytes + splitter->used;
@@ -67,9 +67,9 @@ split_word(Splitter *splitter)
 		if (c == '\'' || c == '"')
 			split_quoted(splitter);
 		else if (strchr("|&;<>()$`*?[]{}!#~", c) != NULL)
-			splitter->error = "No shell runs it: put characters that mean something to a shell into quotes.";
+			splitter->error = "The command is not run by a shell, so shell metacharacters must be quoted.";
 		else if (c == '\\' && splitter->from[1] == '\0')
-			splitter->error = "It ends with a backslash.";
+			splitter->error = "The command ends with a backslash.";
 		else
 		{
 			splitter->from += c == '\\';
@@ -95,7 +95,7 @@ ha_argv_split(const char *command, HaArgv *argv)
 	}
 	argv->word[argv->count] = NULL;
 	if (splitter.error == NULL && argv->count > 0 && argv->word[0][0] != '/')
-		splitter.error = "Its first word is not the absolute path of a program.";
+		splitter.error = "The command must begin with the absolute path of a program.";
 	if (splitter.error != NULL)
 	{
 		argv->count = 0;
