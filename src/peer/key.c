@@ -25,20 +25,22 @@ static const struct
 	const char *text;
 	const char *hint;
 } errors[HA_KEY_ERROR_COUNT] = {
-	[HA_KEY_OK] = {"the key file is in order", NULL},
-	[HA_KEY_MISSING] = {"the key file does not exist", "copy it from another member of the cluster"},
-	[HA_KEY_EXISTS] = {"the key file exists already",
-					   "a key is never replaced: the other members would not be understood any more"},
-	[HA_KEY_LINK] = {"the key file is a symbolic link", "name the file itself"},
+	[HA_KEY_OK] = {"the key file is valid", NULL},
+	[HA_KEY_MISSING] = {"the key file does not exist", "copy the key file from another member of the cluster"},
+	[HA_KEY_EXISTS] = {"the key file already exists",
+					   "keep the existing key file: with a different key, this member could not connect to the "
+					   "others"},
+	[HA_KEY_LINK] = {"the key file is a symbolic link", "specify the path of the file itself, not of a link"},
 	[HA_KEY_NOT_A_FILE] = {"the key file is not a regular file", NULL},
-	[HA_KEY_OWNER] = {"the key file belongs to another user", "make the user who runs the server its owner"},
-	[HA_KEY_RIGHTS] = {"the key file may be read or written by others", "set its mode to 0600"},
-	[HA_KEY_DIRECTORY] = {"the key file lies in a directory that everybody may write to",
-						  "move it into a directory of the server's user"},
-	[HA_KEY_LENGTH] = {"the key file does not hold one line of 64 characters",
-					   "copy it again from another member of the cluster, as ASCII or UTF-8 text"},
-	[HA_KEY_DIGITS] = {"the key file holds something else than hex digits",
-					   "copy it again from another member of the cluster"},
+	[HA_KEY_OWNER] = {"the key file belongs to another user",
+					  "change the file's owner to the user who runs the server"},
+	[HA_KEY_RIGHTS] = {"the key file is accessible to group or others", "set the file's mode to 0600"},
+	[HA_KEY_DIRECTORY] = {"the key file is in a directory that is writable by all users",
+						  "move the key file to a directory that only the server's user can write to"},
+	[HA_KEY_LENGTH] = {"the key file must contain exactly one line of 64 characters",
+					   "copy the key file again from another member of the cluster, as ASCII or UTF-8 text"},
+	[HA_KEY_DIGITS] = {"the key file contains characters that are not hexadecimal digits",
+					   "copy the key file again from another member of the cluster"},
 	[HA_KEY_FAILED] = {"the key file could not be read or written", NULL},
 };
 

@@ -48,8 +48,8 @@ in_time(const HaOperator *op, HaFault *fault)
 	if (ha_process_interrupted())
 		return ha_fault(fault, NULL, "interrupted");
 	return ha_clock_now().mono_us < op->deadline_us ||
-		ha_fault(fault, "is the member running, and is the address its peer address?", "%s does not answer in time",
-				 op->address);
+		ha_fault(fault, "check that the member is running, and that the address is its peer address",
+				 "%s did not respond in time", op->address);
 }
 
 static bool
@@ -72,17 +72,19 @@ static bool
 again(HaOperator *op, ssize_t result, short events, HaFault *fault)
 {
 	if (result == 0)
-		return ha_fault(fault, "is the address a member's peer address?", "%s closed the connection", op->address);
+		return ha_fault(fault, "check that the address is a member's peer address", "%s closed the connection",
+						op->address);
 	if (errno == EAGAIN)
 		return wait_for(op, events, fault);
 	if (errno == EKEYREJECTED)
 	{
-		ha_fault_lasting(fault, "use the key file of this cluster, and the address of a member with data",
-						 "%s refuses the key: it is no member of this cluster, or the key is another", op->address);
+		ha_fault_lasting(fault, "use this cluster's key file, and the address of a node, not of a witness",
+						 "%s rejected the key: it is not a member of this cluster, or uses a different key",
+						 op->address);
 		fault->code = HA_FAULT_KEY_REFUSED;
 		return false;
 	}
-	return ha_fault(fault, NULL, "the connection to %s broke: %s", op->address, ha_tls_error_text(errno));
+	return ha_fault(fault, NULL, "lost the connection to %s: %s", op->address, ha_tls_error_text(errno));
 }
 
 static bool
@@ -114,7 +116,8 @@ receive_frame(HaOperator *op, size_t *length, HaFault *fault)
 		ssize_t count;
 
 		if (error != HA_FRAME_OK)
-			return ha_fault(fault, NULL, "%s answers what is no frame: %s", op->address, ha_frame_error_text(error));
+			return ha_fault(fault, NULL, "received an invalid message from %s: %s", op->address,
+							ha_frame_error_text(error));
 		if (*length > 0 && op->used >= *length)
 			return true;
 		count = ha_tls_receive(op->session.tls, op->in + op->used, sizeof(op->in) - op->used);
@@ -137,8 +140,9 @@ consume(HaOperator *op, size_t length)
 static bool
 incompatible(const HaOperator *op, unsigned version, HaFault *fault)
 {
-	ha_fault_lasting(fault, HA_OPERATOR_PROTOCOL_HINT, "%s speaks peer protocol %u, but pg_haops %s speaks %d to %d",
-					 op->address, version, HA_VERSION, HA_FRAME_VERSION_MIN, HA_FRAME_VERSION_MAX);
+	ha_fault_lasting(fault, HA_OPERATOR_PROTOCOL_HINT,
+					 "%s uses peer protocol %u, but pg_haops %s supports only %d to %d", op->address, version,
+					 HA_VERSION, HA_FRAME_VERSION_MIN, HA_FRAME_VERSION_MAX);
 	fault->code = HA_FAULT_PEER_PROTOCOL;
 	return false;
 }
@@ -151,7 +155,7 @@ greet(HaOperator *op, HaFault *fault)
 	HaFrameError error;
 
 	if (!ha_session_call(&op->session, &op->self, op->fd, 0))
-		return ha_fault(fault, NULL, "OpenSSL can't begin TLS 1.3 with this key");
+		return ha_fault(fault, NULL, "could not start a TLS 1.3 session with this key");
 	while ((result = ha_tls_handshake(op->session.tls)) <= 0)
 	{
 		bool dropped = result == 0 || errno == ECONNRESET;
@@ -166,7 +170,7 @@ greet(HaOperator *op, HaFault *fault)
 	if (error == HA_FRAME_REFUSED_VERSION)
 		return incompatible(op, op->session.offered_version, fault);
 	return error == HA_FRAME_OK ||
-		ha_fault_lasting(fault, NULL, "%s turns the program away: %s", op->address, ha_frame_error_text(error));
+		ha_fault_lasting(fault, NULL, "the handshake with %s failed: %s", op->address, ha_frame_error_text(error));
 }
 
 static bool
@@ -185,13 +189,13 @@ connect_to(HaOperator *op, const HaPlace *place, HaUs limit_us, HaFault *fault)
 	ha_socket_text(&address, op->address);
 	op->fd = ha_socket_connect(&address);
 	if (op->fd < 0)
-		return ha_fault(fault, NULL, "no connection to %s: %s", op->address, strerror(errno));
+		return ha_fault(fault, NULL, "could not connect to %s: %s", op->address, strerror(errno));
 	if (!wait_for(op, POLLOUT, fault))
 		return false;
 	error = ha_socket_error(op->fd);
 	if (error != 0)
-		return ha_fault(fault, "is the member running, and is the address its peer address?", "no connection to %s: %s",
-						op->address, strerror(error));
+		return ha_fault(fault, "check that the member is running, and that the address is its peer address",
+						"could not connect to %s: %s", op->address, strerror(error));
 	ha_socket_tune(op->fd, 5000);
 	return true;
 }
@@ -201,8 +205,9 @@ is_expected(const HaOperator *op, const HaPlace *place, HaFault *fault)
 {
 	return ha_uuid_equal(&place->member, &(HaUuid){{0}}) ||
 		ha_uuid_equal(&place->member, &op->session.other.incarnation) ||
-		ha_fault(fault, "two members may have one peer address, or one that was removed still runs",
-				 "at %s another member answers, with number %u", op->address, (unsigned) ha_operator_member(op));
+		ha_fault(fault, "check whether two members have the same peer address, or a removed member is still running",
+				 "a different member responded at %s (member number %u)", op->address,
+				 (unsigned) ha_operator_member(op));
 }
 
 HaPlace
@@ -223,7 +228,7 @@ ha_operator_open(const HaKey *key, const HaPlace *place, HaUs limit_us, HaFault 
 
 	if (op == NULL)
 	{
-		ha_fault(fault, NULL, "no memory");
+		ha_fault(fault, NULL, "out of memory");
 		return NULL;
 	}
 	op->fd = -1;
@@ -273,7 +278,7 @@ ask(HaOperator *op, HaWriter *writer, HaFault *fault)
 	size_t length = ha_frame_end(writer);
 
 	if (length == 0)
-		return ha_fault(fault, NULL, "the question does not fit into a frame");
+		return ha_fault(fault, NULL, "the request is too large for the peer protocol");
 	return send_bytes(op, length, fault);
 }
 
@@ -300,7 +305,8 @@ await(HaOperator *op, HaFrameType type, size_t *length, HaReader *body, HaFault 
 static bool
 not_understood(HaOperator *op, HaFault *fault)
 {
-	return ha_fault(fault, "the versions of pg_haops may differ", "an answer of %s can't be understood", op->address);
+	return ha_fault(fault, "check whether the versions of pg_haops differ", "could not parse the response from %s",
+					op->address);
 }
 
 bool
@@ -315,7 +321,8 @@ ha_operator_status(HaOperator *op, HaStatus *status, HaUs limit_us, HaFault *fau
 	ha_get_status(&body, status);
 	consume(op, length);
 	if (op->session.witness && ha_role_leads(status->role))
-		return ha_fault(fault, "replace that witness", "%s has a witness's key, and claims to lead", op->address);
+		return ha_fault(fault, "replace that witness", "%s claims to be the leader, but uses a witness key",
+						op->address);
 	return ha_reader_done(&body) || not_understood(op, fault);
 }
 

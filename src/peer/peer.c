@@ -37,20 +37,20 @@ ha_peers_open(const HaPeersOptions *options, const HaPeersHandlers *handlers, ch
 	peers->listens = options->listen_host[0] != '\0';
 	if (peers->listens && !ha_address_listener(options->listen_host, options->listen_port, &peers->listen_address))
 	{
-		snprintf(error, error_size, "the address to listen on is not valid");
+		snprintf(error, error_size, "the listen address is not valid");
 		ha_peers_close(peers);
 		return NULL;
 	}
 	if (!ha_tls_prepare())
 	{
-		snprintf(error, error_size, "OpenSSL has no TLS 1.3 with X25519 and AES-GCM");
+		snprintf(error, error_size, "OpenSSL does not support TLS 1.3 with X25519 and AES-GCM");
 		ha_peers_close(peers);
 		return NULL;
 	}
 	peers->epoll = epoll_create1(EPOLL_CLOEXEC);
 	if (peers->epoll < 0)
 	{
-		snprintf(error, error_size, "can not make an epoll descriptor: %s", strerror(errno));
+		snprintf(error, error_size, "could not create an epoll descriptor: %s", strerror(errno));
 		ha_peers_close(peers);
 		return NULL;
 	}
@@ -261,7 +261,7 @@ connect_target(HaPeers *peers, HaId id)
 	{
 		if (!target->complained)
 			ha_peer_say(peers, HA_TOPIC_DOWN + id, HA_SEVERITY_WARNING,
-						"member %s can not be reached: %s; trying again", target->name, strerror(errno));
+						"could not connect to member %s: %s; trying again", target->name, strerror(errno));
 		target->complained = true;
 		return;
 	}
@@ -285,11 +285,11 @@ serve_timers(HaPeers *peers)
 		if (link->state == HA_LINK_DOOMED || now_us < link_deadline_us(peers, link))
 			continue;
 		if (link->outgoing)
-			ha_peer_say_target(peers, link, "no answer in time");
+			ha_peer_say_target(peers, link, "timed out");
 		else if (link->end_us == 0)
-			ha_peer_say(peers, HA_TOPIC_SLOW, HA_SEVERITY_WARNING, "the connection from %s was cut: it %s in time",
-						link->address,
-						link->state == HA_LINK_READY ? "did not finish a frame" : "did not prove the key");
+			ha_peer_say(peers, HA_TOPIC_SLOW, HA_SEVERITY_WARNING,
+						"closed the connection from %s: timed out waiting for %s", link->address,
+						link->state == HA_LINK_READY ? "the rest of a message" : "authentication");
 		ha_peer_doom(peers, link);
 	}
 	for (HaId id = 1; id <= HA_ID_MAX; id++)

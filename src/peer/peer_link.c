@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <sys/epoll.h>
 
+#include "common/path.h"
+
 #define TEXT_SIZE 256
 #define RECORDS_MAX 16		  /* from one connection in one turn */
 #define WITNESS_FRAMES_MAX 64 /* the same */
@@ -49,7 +51,8 @@ ha_peer_say(HaPeers *peers, uint32_t topic, HaSeverity severity, const char *for
 	va_end(args);
 	used = strlen(text);
 	if (limit->left_out > 0)
-		snprintf(text + used, sizeof(text) - used, " (and %u times more since the last such line)", limit->left_out);
+		snprintf(text + used, sizeof(text) - used, "; %.60s",
+				 ha_path("similar messages suppressed: %u", limit->left_out).text);
 	for (char *c = text; *c != '\0'; c++)
 	{
 		if (*c < ' ' || *c > '~')
@@ -144,12 +147,12 @@ ha_peer_say_target(HaPeers *peers, const HaLinkData *link, const char *why)
 	if (target->link != link->id)
 		return; /* by the old key, and replaced */
 	if (link->state == HA_LINK_READY)
-		ha_peer_say(peers, HA_TOPIC_LOST + link->member, HA_SEVERITY_INFO,
-					"the connection to member %s at %s ended: %s", target->name, link->address, why);
+		ha_peer_say(peers, HA_TOPIC_LOST + link->member, HA_SEVERITY_INFO, "lost the connection to member %s at %s: %s",
+					target->name, link->address, why);
 	else if (!target->complained)
 	{
 		ha_peer_say(peers, HA_TOPIC_DOWN + link->member, HA_SEVERITY_WARNING,
-					"member %s can not be reached at %s: %s; trying again", target->name, link->address, why);
+					"could not connect to member %s at %s: %s; trying again", target->name, link->address, why);
 		target->complained = true;
 	}
 }
@@ -166,7 +169,7 @@ say_refusal(HaPeers *peers, const HaLinkData *link, HaFrameError error)
 	{
 		if (error != HA_FRAME_BAD_KEY || peers->handlers.wrong_key == NULL)
 			ha_peer_say(peers, HA_TOPIC_REFUSED + link->member, HA_SEVERITY_WARNING,
-						"member %s can not be reached at %s: %s; trying again", target->name, link->address,
+						"could not connect to member %s at %s: %s; trying again", target->name, link->address,
 						ha_frame_error_text(error));
 		else if (passes_limit(peers, HA_TOPIC_REFUSED + link->member))
 			peers->handlers.wrong_key(peers->handlers.self, target->name, link->address);
@@ -181,7 +184,7 @@ ha_peer_cut(HaPeers *peers, HaLinkData *link, HaFrameError error)
 	if (link->outgoing)
 		say_refusal(peers, link, error);
 	else
-		ha_peer_say(peers, HA_TOPIC_CUT + (uint32_t) error, HA_SEVERITY_WARNING, "the connection from %s was cut: %s",
+		ha_peer_say(peers, HA_TOPIC_CUT + (uint32_t) error, HA_SEVERITY_WARNING, "closed the connection from %s: %s",
 					link->address, ha_frame_error_text(error));
 	ha_peer_doom(peers, link);
 }
@@ -189,15 +192,15 @@ ha_peer_cut(HaPeers *peers, HaLinkData *link, HaFrameError error)
 void
 ha_peer_lost(HaPeers *peers, HaLinkData *link, int error)
 {
-	const char *why = error == 0 ? "the other end closed it" : ha_tls_error_text(error);
+	const char *why = error == 0 ? "connection closed by peer" : ha_tls_error_text(error);
 
 	if (error == EKEYREJECTED)
 		ha_peer_cut(peers, link, HA_FRAME_BAD_KEY);
 	else if (link->outgoing)
 		ha_peer_say_target(peers, link, why);
 	else if (link->state != HA_LINK_READY && (link->in_used > 0 || error != 0))
-		ha_peer_say(peers, HA_TOPIC_BROKEN, HA_SEVERITY_WARNING, "the connection from %s ended unproven: %s",
-					link->address, why);
+		ha_peer_say(peers, HA_TOPIC_BROKEN, HA_SEVERITY_WARNING,
+					"lost the connection from %s before authentication: %s", link->address, why);
 	ha_peer_doom(peers, link);
 }
 
@@ -240,7 +243,7 @@ take_frame(HaPeers *peers, HaLinkData *link, size_t length)
 		ha_peer_watch_duplicates(peers, link);
 	if (!peers->handlers.frame(peers->handlers.self, link->id, &head, &body))
 		ha_peer_say(peers, HA_TOPIC_SENSELESS, HA_SEVERITY_WARNING,
-					"a frame of type %u from %s was not understood: do the versions of pg_haops differ?",
+					"could not process a message of type %u from %s; check whether the versions of pg_haops differ",
 					(unsigned) head.type, link->address);
 }
 
@@ -250,8 +253,8 @@ floods(HaPeers *peers, HaLinkData *link, int frames)
 {
 	if (frames <= (link->member != 0 ? WITNESS_FRAMES_MAX : ASKER_FRAMES_MAX) || !link->session.witness)
 		return false;
-	ha_peer_say(peers, HA_TOPIC_CROWD, HA_SEVERITY_WARNING, "the connection with %s was cut: it sends too much",
-				link->address);
+	ha_peer_say(peers, HA_TOPIC_CROWD, HA_SEVERITY_WARNING,
+				"closed the connection with %s: too many messages were received", link->address);
 	ha_peer_doom(peers, link);
 	return true;
 }
@@ -385,7 +388,7 @@ take_hello_reply(HaPeers *peers, HaLinkData *link, size_t length)
 	if (!make_ready(peers, link))
 		return;
 	if (target->complained)
-		ha_peer_say(peers, HA_TOPIC_UP + link->member, HA_SEVERITY_INFO, "member %s can be reached at %s", target->name,
+		ha_peer_say(peers, HA_TOPIC_UP + link->member, HA_SEVERITY_INFO, "connected to member %s at %s", target->name,
 					link->address);
 	target->complained = false;
 	target->refused = HA_FRAME_OK;
@@ -501,8 +504,8 @@ ha_peer_watch_duplicates(HaPeers *peers, const HaLinkData *link)
 		/* Each was heard after the other had come: neither is just the rest of an earlier run. */
 		if (rival && other->heard_us > link->ready_us && link->heard_us > other->ready_us)
 			ha_peer_say(peers, HA_TOPIC_DUPLICATE, HA_SEVERITY_CRITICAL,
-						"two processes speak as member number %u at once, from %s (run %llu) and from %s "
-						"(run %llu): one of them is a copy and must be removed",
+						"two processes claim to be member number %u, from %s (run %llu) and from %s (run %llu): "
+						"one is a copy and must be removed",
 						(unsigned) link->member, other->address, (unsigned long long) other->session.other.run,
 						link->address, (unsigned long long) link->session.other.run);
 	}

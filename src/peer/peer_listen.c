@@ -38,8 +38,8 @@ try_listen(HaPeers *peers)
 	error = errno;
 	ha_socket_text(&peers->listen_address, text);
 	ha_peer_say(peers, HA_TOPIC_LISTEN, HA_SEVERITY_WARNING,
-				"can not listen for the other members at %s: %s; trying again%s", text, strerror(error),
-				error == EADDRNOTAVAIL ? "; if the machine has another address now, see pg_haops address" : "");
+				"could not listen for other members at %s: %s; trying again%s", text, strerror(error),
+				error == EADDRNOTAVAIL ? "; if this machine's address has changed, run pg_haops address" : "");
 }
 
 static bool
@@ -111,8 +111,8 @@ make_room(HaPeers *peers)
 		}
 	}
 	ha_peer_say(peers, HA_TOPIC_CROWD, HA_SEVERITY_WARNING,
-				"more than %d connections have not proved the key: that from %s was cut", HA_PEER_STRANGERS_MAX,
-				oldest->address);
+				"more than %d connections are waiting for authentication: closed the connection from %s",
+				HA_PEER_STRANGERS_MAX, oldest->address);
 	ha_peer_doom(peers, oldest);
 }
 
@@ -127,7 +127,7 @@ ha_peer_accept(HaPeers *peers)
 
 		if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS))
 		{
-			ha_peer_say(peers, HA_TOPIC_LISTEN, HA_SEVERITY_WARNING, "can not accept a connection: %s",
+			ha_peer_say(peers, HA_TOPIC_LISTEN, HA_SEVERITY_WARNING, "could not accept a connection: %s",
 						strerror(errno));
 			watch_listener(peers, EPOLL_CTL_MOD, true);
 			peers->listen_retry_us = peers->now_us + PAUSE_US;

@@ -84,7 +84,8 @@ ha_peers_end(HaPeers *peers)
 	}
 	if (dropped > 0)
 		ha_peer_say(peers, HA_TOPIC_DROPPED, HA_SEVERITY_WARNING,
-					"%s does not read what is sent to it: %u messages were dropped", link->address, (unsigned) dropped);
+					"%s is not reading from its connection: %u messages were dropped", link->address,
+					(unsigned) dropped);
 	ha_peer_watch(peers, link);
 	return true;
 }

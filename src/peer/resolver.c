@@ -297,7 +297,7 @@ await_answer(Entry *entry)
 bool
 ha_resolver_lookup(const char *host, HaHost *address, HaFault *fault)
 {
-	static const char hint[] = "check the name, and DNS or /etc/hosts on this machine";
+	static const char hint[] = "check the host name, and DNS or /etc/hosts on this machine";
 	Entry *entry;
 
 	*address = ha_resolver_try(host, true, (HaTeller){0});

@@ -332,6 +332,6 @@ const char *
 ha_tls_error_text(int error)
 {
 	if (error == EPROTONOSUPPORT)
-		return "it speaks peer protocol 1 of an older pg_haops; stop all members to upgrade";
-	return error == EPROTO ? "it does not speak this protocol" : strerror(error);
+		return "the peer runs an older pg_haops with peer protocol 1: stop all members to upgrade";
+	return error == EPROTO ? "the peer does not use the pg_haops peer protocol" : strerror(error);
 }

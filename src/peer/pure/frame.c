@@ -19,24 +19,25 @@ ha_frame_error_text(HaFrameError error)
 {
 	static const char *const text[HA_FRAME_ERROR_COUNT] = {
 		[HA_FRAME_OK] = "no error",
-		[HA_FRAME_REFUSED_VERSION] = "the two ends have no version of the protocol in common",
-		[HA_FRAME_REFUSED_CLUSTER] = "it belongs to another cluster",
-		[HA_FRAME_REFUSED_SYSTEM] = "its PostgreSQL has another system identifier",
-		[HA_FRAME_REFUSED_MEMBER] = "another member listens at this address, or both ends have one number",
-		[HA_FRAME_REFUSED_FULL] = "too many operators are connected",
-		[HA_FRAME_REFUSED_KEY] = "the key is another than that of the member who calls",
-		[HA_FRAME_TOO_LONG] = "it announced a frame beyond the limit",
-		[HA_FRAME_TOO_SHORT] = "it announced a frame that is shorter than any",
-		[HA_FRAME_BAD_MAGIC] = "it does not speak this protocol",
-		[HA_FRAME_BAD_HEAD] = "the head of its frame is not what the connection agreed on",
-		[HA_FRAME_BAD_TYPE] = "its frame is of an unknown type",
-		[HA_FRAME_BAD_KEY] = "it holds another key",
-		[HA_FRAME_BAD_BODY] = "the body of its frame does not fit the type",
-		[HA_FRAME_BAD_ORDER] = "its frame is not due here",
+		[HA_FRAME_REFUSED_VERSION] = "the two sides have no peer protocol version in common",
+		[HA_FRAME_REFUSED_CLUSTER] = "the two sides belong to different clusters",
+		[HA_FRAME_REFUSED_SYSTEM] = "the two sides have different PostgreSQL system identifiers",
+		[HA_FRAME_REFUSED_MEMBER] = "a different member listens at this address, or both sides have the same member "
+									"number",
+		[HA_FRAME_REFUSED_FULL] = "too many pg_haops commands are connected",
+		[HA_FRAME_REFUSED_KEY] = "the key does not belong to the connecting member",
+		[HA_FRAME_TOO_LONG] = "the peer's message is too long",
+		[HA_FRAME_TOO_SHORT] = "the peer's message is too short",
+		[HA_FRAME_BAD_MAGIC] = "the peer does not use the pg_haops peer protocol",
+		[HA_FRAME_BAD_HEAD] = "the peer's message has an invalid header",
+		[HA_FRAME_BAD_TYPE] = "the peer's message has an unknown type",
+		[HA_FRAME_BAD_KEY] = "the peer uses a different key",
+		[HA_FRAME_BAD_BODY] = "the peer's message has an invalid body",
+		[HA_FRAME_BAD_ORDER] = "the peer sent an unexpected message",
 	};
 
 	if ((int) error < 0 || error >= HA_FRAME_ERROR_COUNT || text[error] == NULL)
-		return "it was refused for a reason that this release does not know";
+		return "the connection was refused for a reason that this version of pg_haops does not know";
 	return text[error];
 }
 
@@ -50,34 +51,35 @@ ha_answer_text(HaAnswer answer)
 		case HA_ANSWER_NOT_LEADER:
 			return "this member is not the leader";
 		case HA_ANSWER_BUSY:
-			return "another change, or a switchover, is under way";
+			return "another change or a switchover is in progress, or the leader has no lease";
 		case HA_ANSWER_NO_SUCH_MEMBER:
 			return "there is no such member";
 		case HA_ANSWER_TAKEN:
 			return "another member has that name or number";
 		case HA_ANSWER_FULL:
-			return "the cluster has as many members as it can have";
+			return "the cluster already has the maximum number of members";
 		case HA_ANSWER_LEADER_STAYS:
-			return "the leader can not be dropped or lose its vote: hand over the leadership first";
+			return "the leader cannot be removed or lose its vote: run pg_haops switchover first";
 		case HA_ANSWER_NOT_READY:
-			return "that member can not lead now";
+			return "that member cannot become the leader now";
 		case HA_ANSWER_INVALID:
-			return "the request does not make sense";
+			return "the request is not valid";
 		case HA_ANSWER_LOST:
-			return "the leadership ended before the change was on a majority: the outcome is not known";
+			return "the leader stepped down before a majority stored the change: the outcome is unknown";
 		case HA_ANSWER_NEEDED:
-			return "the member is still needed: without it there is no majority, or too few synchronous standbys";
+			return "the member is still needed: without it there would be no majority, or too few synchronous "
+				   "standbys";
 		case HA_ANSWER_DENIED:
-			return "a witness's key can not change the cluster: ask from a member with data, or give --key";
+			return "a witness key cannot change the cluster: run the command on a node, or specify --key";
 		case HA_ANSWER_MISCONFIGURED:
 			return "the leader's configuration files have errors: its server would not start again";
 		case HA_ANSWER_TWO_KEYS:
-			return "a change of the key has not ended: run pg_haops rotate-key, then copy the new key";
+			return "a key rotation is not finished: run pg_haops rotate-key, then copy the new key";
 		case HA_ANSWER_TOO_OLD:
 			return "host names and members without a vote need pg_haops 1.1 or later on all members: "
 				   "upgrade them, and start those that are down";
 	}
-	return "an answer that this release does not know";
+	return "the response is unknown to this version of pg_haops";
 }
 
 /* ---- Envelope ---- */
