@@ -189,7 +189,7 @@ ha_certificate_make(const char *directory, HaFault *fault)
 
 	if (!ha_files_path(certificate_path, directory, HA_CERTIFICATE) ||
 		!ha_files_path(key_path, directory, HA_CERTIFICATE_KEY))
-		return ha_fault(fault, NULL, "the path of \"%s\" is too long", directory);
+		return ha_fault(fault, NULL, "path \"%s\" is too long", directory);
 	errno = 0;
 	server.key = make_key();
 	ok = (certificate = issue(&server, &server)) != NULL && (key_pem = BIO_new(BIO_s_mem())) != NULL &&
@@ -202,8 +202,8 @@ ha_certificate_make(const char *directory, HaFault *fault)
 	X509_free(certificate);
 	EVP_PKEY_free(server.key);
 	return ok ||
-		ha_fault(fault, NULL, "a certificate can't be made in \"%s\": %s", directory,
-				 errno != 0 ? strerror(errno) : "OpenSSL refuses");
+		ha_fault(fault, NULL, "could not create a certificate in \"%s\": %s", directory,
+				 errno != 0 ? strerror(errno) : "OpenSSL reported an error");
 }
 
 void

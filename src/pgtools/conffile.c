@@ -118,17 +118,21 @@ ha_conffile_set_block(const char *path, const char *lines, HaConfPlace place, Ha
 	bool ok;
 
 	if (text == NULL)
-		return ha_fault(fault, "name the directory of postgresql.conf with --config when it is not the data directory",
-						"\"%s\" can't be read: %s", path, strerror(errno));
+		return ha_fault(fault,
+						"if postgresql.conf is not in the data directory, specify its directory with "
+						"--config",
+						"could not read file \"%s\": %s", path, strerror(errno));
 	edited = ha_conffile_edit(text, lines, place, &marks_bad);
 	free(text);
+	if (edited == NULL && !marks_bad)
+		return ha_fault(fault, NULL, "out of memory");
 	if (edited == NULL)
-		return ha_fault(fault, "take the lines of pg_haops out of the file by hand",
-						"the marks of pg_haops in \"%s\" are damaged", path);
+		return ha_fault(fault, "remove the pg_haops block and its marker lines from the file manually",
+						"the pg_haops marker lines in \"%s\" are missing, repeated or out of order", path);
 	ok = ha_files_edit(path, edited, strlen(edited));
 	free(edited);
 	if (!ok)
-		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+		return ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
 	return true;
 }
 
@@ -164,7 +168,7 @@ ha_conffile_unset(const char *path, const char *const *names, int *count, HaFaul
 	if (text == NULL && errno == ENOENT)
 		return true;
 	if (text == NULL)
-		return ha_fault(fault, NULL, "\"%s\" can't be read: %s", path, strerror(errno));
+		return ha_fault(fault, NULL, "could not read file \"%s\": %s", path, strerror(errno));
 	for (char *line = text; *line != '\0';)
 	{
 		size_t length = strcspn(line, "\n");
@@ -183,7 +187,7 @@ ha_conffile_unset(const char *path, const char *const *names, int *count, HaFaul
 		ok = ha_files_edit(path, text, (size_t) (to - text));
 	free(text);
 	if (!ok)
-		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+		return ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
 	return true;
 }
 
@@ -233,7 +237,7 @@ ha_conffile_replace(const char *path, const char *name, const char *part, const 
 			asprintf(&all, "%.*s%s%s", (int) (last - text), text, line, next_line(last)) > 0 &&
 			(strcmp(all, text) == 0 || ha_files_edit(path, all, strlen(all)));
 	if (!ok)
-		ha_fault(fault, NULL, "\"%s\" can't be changed: %s", path, strerror(errno));
+		ha_fault(fault, NULL, "could not update file \"%s\": %s", path, strerror(errno));
 	free(text);
 	free(all);
 	return ok;
@@ -257,7 +261,7 @@ ha_conffile_keep_line(const char *path, const char *line, HaFault *fault)
 	}
 	ok = ok && (counts || ha_files_edit(path, all, strlen(all)));
 	if (!ok)
-		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+		ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
 	free(text);
 	free(all);
 	return ok;

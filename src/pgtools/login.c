@@ -109,7 +109,7 @@ ha_login_write_passfile(const char *state_directory, const HaKey *key, const HaK
 		ok = print_line(also, lines + strlen(lines), sizeof(lines) / 2);
 	ok = ok && ha_files_write(path, lines, strlen(lines), 0600);
 	ha_mac_wipe(lines, sizeof(lines));
-	return ok || ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+	return ok || ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
 }
 
 bool
@@ -119,9 +119,9 @@ ha_login_write_authority(const char *state_directory, const HaKey *key, const Ha
 	char pem[2 * HA_CERTIFICATE_PEM_SIZE];
 
 	if (!ha_certificate_authority(key, pem) || (also != NULL && !ha_certificate_authority(also, pem + strlen(pem))))
-		return ha_fault(fault, NULL, "OpenSSL makes no certificate");
+		return ha_fault(fault, NULL, "could not create the cluster's CA certificate with OpenSSL");
 	return (ha_files_path(path, state_directory, HA_LOGIN_AUTHORITY) && ha_files_write(path, pem, strlen(pem), 0600)) ||
-		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+		ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
 }
 
 void
@@ -240,10 +240,10 @@ ha_login_add_receiver(const HaReceiver *receiver, char conninfo[HA_LOGIN_CONNINF
 	return add_value(conninfo, "options", option);
 }
 
-#define FULL_HINT "end sessions there, or raise max_connections"
+#define FULL_HINT "terminate some sessions on that server, or raise max_connections"
 #define BROKEN_HINT \
-	"if its disk is full, free space; else restart that server; if its log reports damaged data, run pg_haops " \
-	"reinit for it"
+	"free space on that server if its disk is full, otherwise restart it; if its log reports damaged data, run " \
+	"pg_haops reinit for that member"
 
 void
 ha_login_hint(HaFault *fault, uint16_t port)
@@ -254,22 +254,29 @@ ha_login_hint(HaFault *fault, uint16_t port)
 		const char *hint;
 	} known[] =
 		{{HA_FOREIGN_BAD_PASSWORD,
-		  "its password has expired or was changed: the leader fixes that within ten minutes, and when it restarts; "
-		  "a delayed standby learns of it after its delay"},
-		 {HA_FOREIGN_NO_DATABASE, "run CREATE DATABASE " HA_LOGIN_DATABASE " on the leader: members connect to it"},
+		  "the role's password has expired or was changed: the leader resets it within ten minutes, or at a "
+		  "restart; a delayed standby applies the reset only after its delay"},
+		 {HA_FOREIGN_NO_DATABASE,
+		  "run CREATE DATABASE postgres on the leader, because members connect to that "
+		  "database"},
 		 {HA_FOREIGN_DATABASE_CLOSED,
-		  "run ALTER DATABASE " HA_LOGIN_DATABASE " ALLOW_CONNECTIONS true on the leader: members connect to it"},
+		  "run ALTER DATABASE postgres ALLOW_CONNECTIONS true on the leader, because members connect to that "
+		  "database"},
 		 {HA_FOREIGN_FUNCTION_DENIED,
-		  "the database " HA_LOGIN_DATABASE " was made anew: the leader renews the rights within ten minutes"},
-		 {HA_FOREIGN_NO_SSL, "set ssl = on in that server's postgresql.conf, and reload it"},
+		  "database postgres was probably recreated: wait up to ten minutes for the leader to grant the privileges "
+		  "again"},
+		 {HA_FOREIGN_NO_SSL, "set ssl = on in that server's postgresql.conf, and reload the configuration"},
 		 {HA_FOREIGN_BAD_CERTIFICATE,
-		  "what listens there is not that member, has another key, or runs without pg_haops"},
-		 {HA_FOREIGN_HANDSHAKE_FAILURE, "that server must allow TLS 1.3, or have ECDSA among its ssl_ciphers"},
+		  "check that the server at that address is the expected member, uses the same cluster key, and has "
+		  "pg_haops loaded"},
+		 {HA_FOREIGN_HANDSHAKE_FAILURE, "allow TLS 1.3 on that server, or add an ECDSA cipher to its ssl_ciphers"},
 		 {HA_FOREIGN_HBA_REJECTS,
-		  "pg_hba.conf of that server must let " HA_LOGIN_ROLE " and " HA_LOGIN_ROLE_2 " in from here"},
-		 {HA_FOREIGN_NO_LOGIN, "that role was changed: the leader fixes that within ten minutes, and when it restarts"},
-		 {HA_FOREIGN_NO_HOT_STANDBY, "it runs with hot_standby = off: set it on, and restart it"},
-		 {HA_FOREIGN_DATABASE_FULL, "run ALTER DATABASE " HA_LOGIN_DATABASE " CONNECTION LIMIT -1 on the leader"},
+		  "allow haops_replicator and haops_replicator_2 to connect from this machine in that server's pg_hba.conf"},
+		 {HA_FOREIGN_NO_LOGIN,
+		  "the role was altered and cannot log in: the leader restores it within ten minutes, "
+		  "or at a restart"},
+		 {HA_FOREIGN_NO_HOT_STANDBY, "set hot_standby = on in that server's postgresql.conf, and restart the server"},
+		 {HA_FOREIGN_DATABASE_FULL, "run ALTER DATABASE postgres CONNECTION LIMIT -1 on the leader"},
 		 {HA_FOREIGN_TOO_MANY_CONNECTIONS, FULL_HINT}};
 	const char *hint = fault->code == HA_FAULT_SERVER_BROKEN ? BROKEN_HINT :
 		fault->code == HA_FAULT_SERVER_FULL					 ? FULL_HINT :
@@ -281,8 +288,8 @@ ha_login_hint(HaFault *fault, uint16_t port)
 		snprintf(fault->hint, sizeof(fault->hint), "%s", hint);
 	else
 		snprintf(fault->hint, sizeof(fault->hint),
-				 "that server must run, its firewall let port %u in from here, its pg_hba.conf the role " HA_LOGIN_ROLE
-				 ", whose password must not have expired",
+				 "check that the server is running, that its firewall allows port %u from this machine, that its "
+				 "pg_hba.conf allows role haops_replicator, and that the role's password has not expired",
 				 port);
 }
 

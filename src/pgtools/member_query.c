@@ -6,6 +6,7 @@
 #include "peer/resolver.h"
 #include "common/files.h"
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <openssl/evp.h>
 
@@ -36,7 +37,10 @@ ha_member_login(const HaMemberLogin *login)
 static void
 name_member(const HaMember *member, HaFault *fault)
 {
-	ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", member->name, member->sql_host);
+	const HaFault cause = *fault;
+
+	snprintf(fault->text, sizeof(fault->text), "PostgreSQL on %s at %s: %.850s", member->name, member->sql_host,
+			 cause.text);
 }
 
 HaPgTarget
@@ -52,8 +56,8 @@ void
 ha_member_explain_unknown_request(const HaMember *member, HaFault *fault)
 {
 	if (ha_fault_has_sqlstate(fault, HA_SQLSTATE_UNDEFINED_OBJECT))
-		ha_fault(fault, "install this version there, and run pg_haops upgrade", "%s runs an older version of pg_haops",
-				 member->name);
+		ha_fault(fault, "install this version of pg_haops on that member, and run pg_haops upgrade",
+				 "%s runs an older version of pg_haops", member->name);
 }
 
 #define PIECE_BYTES (18 * 1024 * 1024) /* a login for each: a usual segment is one. A multiple of 3, for base 64 */
@@ -79,7 +83,7 @@ ha_member_copy_file(const HaMemberLogin *login, const char *from, uint32_t size,
 		there = ok && EVP_DecodeBlock(bytes + at, (unsigned char *) text, (int) strlen(text)) > 0;
 	}
 	if (ok && there && !ha_files_write(to, bytes, size, 0600))
-		ok = ha_fault(fault, NULL, "\"%s\" can't be written: %s", to, strerror(errno));
+		ok = ha_fault(fault, NULL, "could not write file \"%s\": %s", to, strerror(errno));
 	free(text);
 	free(bytes);
 	return ok;

@@ -29,7 +29,7 @@
 #define SETTLE_TRIES 10
 #define HAS_TRANSACTION_TIMEOUT 170000
 
-#define TOO_LONG "the server's answer is too long"
+#define TOO_LONG "the server's response is too long"
 #define TURN_MS 200
 #define XLOG_DATA_HEAD_BYTES 25 /* 'w', two positions, a time */
 
@@ -46,7 +46,7 @@ wait_for(PGconn *conn, short events, HaUs until_us, HaFault *fault)
 		if (ha_pgconn_interrupted())
 			return ha_fault(fault, NULL, "interrupted");
 		if (left_us <= 0)
-			return ha_fault_coded(fault, HA_FAULT_TIMEOUT, NULL, "the server does not answer in time");
+			return ha_fault_coded(fault, HA_FAULT_TIMEOUT, NULL, "the server did not respond in time");
 		if (poll(&wait, 1, left_us / 1000 < TURN_MS ? (int) (left_us / 1000) + 1 : TURN_MS) > 0)
 			return true;
 	}
@@ -78,7 +78,7 @@ query_fault(const PGconn *conn, const PGresult *result, HaFault *fault)
 	const char *detail = PQresultErrorField(result, PG_DIAG_MESSAGE_DETAIL);
 
 	if (message == NULL)
-		ha_pgconn_fault(conn, "a query failed", fault);
+		ha_pgconn_fault(conn, "query failed", fault);
 	else
 		ha_fault(fault, PQresultErrorField(result, PG_DIAG_MESSAGE_HINT), "%s%s%s", message, detail != NULL ? ": " : "",
 				 detail != NULL ? detail : "");
@@ -132,7 +132,7 @@ send_sql(PGconn *conn, const HaSql *sql, HaFault *fault)
 	else
 		ok = PQsendQueryParams(conn, sql->word[0], sql->count, NULL, sql->word + 1, sql->binary_bytes, formats, 0) == 1;
 	free(text);
-	return ok || ha_pgconn_fault(conn, "a query failed", fault);
+	return ok || ha_pgconn_fault(conn, "query failed", fault);
 }
 
 static bool
@@ -145,7 +145,7 @@ flush_until(PGconn *conn, HaUs until_us, HaFault *fault)
 		if (!wait_for(conn, POLLOUT, until_us, fault))
 			return false;
 	}
-	return left == 0 || ha_pgconn_fault(conn, "a query failed", fault);
+	return left == 0 || ha_pgconn_fault(conn, "query failed", fault);
 }
 
 static bool
@@ -156,7 +156,7 @@ await_result(PGconn *conn, HaUs until_us, HaFault *fault)
 		if (!wait_for(conn, POLLIN, until_us, fault))
 			return false;
 		if (PQconsumeInput(conn) != 1)
-			return ha_pgconn_fault(conn, "a query failed", fault);
+			return ha_pgconn_fault(conn, "query failed", fault);
 	}
 	return true;
 }
@@ -404,7 +404,7 @@ static bool
 await_input(PGconn *conn, HaUs until_us, HaFault *fault)
 {
 	return wait_for(conn, POLLIN, until_us, fault) &&
-		(PQconsumeInput(conn) == 1 || ha_pgconn_fault(conn, "a query failed", fault));
+		(PQconsumeInput(conn) == 1 || ha_pgconn_fault(conn, "query failed", fault));
 }
 
 bool
@@ -422,7 +422,7 @@ ha_pgconn_read_wal(const char *conninfo, HaTli tli, HaLsn lsn, uint8_t *bytes, s
 	snprintf(command, sizeof(command), "START_REPLICATION " HA_LSN_FORMAT " TIMELINE %u", HA_LSN_ARGS(lsn),
 			 (unsigned) tli);
 	ok = connect_until(conn, until_us, fault) &&
-		(PQsendQuery(conn, command) == 1 || ha_pgconn_fault(conn, "a query failed", fault));
+		(PQsendQuery(conn, command) == 1 || ha_pgconn_fault(conn, "query failed", fault));
 	ok = ok && await_result(conn, until_us, fault);
 	result = ok ? PQgetResult(conn) : NULL;
 	for (int length = 0; ok && PQresultStatus(result) == PGRES_COPY_BOTH && length >= 0 && *count == 0;)
@@ -470,7 +470,7 @@ watch_connect(HaPgWatch *watch, HaUs now_us)
 		struct pollfd wait = {PQsocket(watch->conn), watch->polling == PGRES_POLLING_READING ? POLLIN : POLLOUT, 0};
 
 		if (PQstatus(watch->conn) == CONNECTION_BAD || watch->polling == PGRES_POLLING_FAILED)
-			return ha_pgconn_fault(watch->conn, "no connection", &watch->fault);
+			return ha_pgconn_fault(watch->conn, "could not connect", &watch->fault);
 		if (poll(&wait, 1, 0) <= 0)
 			return true;
 		watch->polling = PQconnectPoll(watch->conn);
@@ -481,7 +481,7 @@ watch_connect(HaPgWatch *watch, HaUs now_us)
 static bool
 watch_read(HaPgWatch *watch, const HaSql *sql, HaUs now_us)
 {
-	bool ok = PQconsumeInput(watch->conn) == 1 || ha_pgconn_fault(watch->conn, "a query failed", &watch->fault);
+	bool ok = PQconsumeInput(watch->conn) == 1 || ha_pgconn_fault(watch->conn, "query failed", &watch->fault);
 
 	while (ok && watch->step != WATCH_RESTS && !PQisBusy(watch->conn))
 	{
@@ -499,7 +499,7 @@ watch_read(HaPgWatch *watch, const HaSql *sql, HaUs now_us)
 			continue;
 		}
 		else if (PQresultStatus(result) != PGRES_COMMAND_OK)
-			ok = ha_pgconn_fault(watch->conn, "a query failed", &watch->fault);
+			ok = ha_pgconn_fault(watch->conn, "query failed", &watch->fault);
 		PQclear(result);
 	}
 	return ok;
@@ -526,7 +526,7 @@ ha_pgconn_watch(HaPgWatch *watch, const char *conninfo, HaSql sql, HaUs every_us
 	else if (ok && watch->conn != NULL)
 		ok = watch_read(watch, &sql, now_us);
 	if (ok && watch->step != WATCH_RESTS && now_us - watch->asked_us > limit_us)
-		ok = ha_fault_coded(&watch->fault, HA_FAULT_TIMEOUT, NULL, "the server does not answer in time");
+		ok = ha_fault_coded(&watch->fault, HA_FAULT_TIMEOUT, NULL, "the server did not respond in time");
 	if (!ok)
 		ha_pgconn_unwatch(watch);
 }
@@ -581,7 +581,7 @@ words_fault(const char *message, const char *what, HaFault *fault)
 bool
 ha_pgconn_fault(const PGconn *conn, const char *what, HaFault *fault)
 {
-	return words_fault(conn != NULL ? PQerrorMessage(conn) : "no memory", what, fault);
+	return words_fault(conn != NULL ? PQerrorMessage(conn) : "out of memory", what, fault);
 }
 
 /* In "FATAL:  58P01: ...", where it begins; NULL = the line has none. */
@@ -605,7 +605,7 @@ ha_pgconn_login_fault(const PGconn *conn, HaFault *fault)
 	bool broken = false;
 	bool full;
 
-	snprintf(verbose, sizeof(verbose), "%s", conn != NULL ? PQerrorMessage(conn) : "no memory");
+	snprintf(verbose, sizeof(verbose), "%s", conn != NULL ? PQerrorMessage(conn) : "out of memory");
 	/* The limits of a database and of a role have the same code; the function's name is not translated. */
 	full = strstr(verbose, " 53300: ") != NULL && strstr(verbose, "CheckMyDatabase") == NULL &&
 		strstr(verbose, "InitializeSessionUserId") == NULL;
@@ -625,9 +625,9 @@ ha_pgconn_login_fault(const PGconn *conn, HaFault *fault)
 			snprintf(plain + strlen(plain), sizeof(plain) - strlen(plain), "%s\n", line);
 	}
 	words_fault(plain,
-				broken	 ? "no connection, for the server has an error" :
+				broken	 ? "could not connect because of a server error" :
 					full ? HA_PGCONN_FULL :
-						   "no connection",
+						   "could not connect",
 				fault);
 	fault->code = broken ? HA_FAULT_SERVER_BROKEN : full ? HA_FAULT_SERVER_FULL : HA_FAULT_OTHER;
 	memcpy(fault->sqlstate, sqlstate, sizeof(sqlstate));

@@ -72,14 +72,16 @@ ha_pgdata_find_programs(const char *wanted, char programs[PATH_MAX], HaFault *fa
 	{
 		if (realpath(wanted, programs) != NULL && has_postgres(programs))
 			return true;
-		return ha_fault(fault, "name the directory that holds postgres, initdb and pg_basebackup",
-						"there is no program postgres in \"%s\"", wanted);
+		return ha_fault(fault, "specify the directory that contains postgres, initdb and pg_basebackup",
+						"could not find program \"postgres\" in \"%s\"", wanted);
 	}
 	if (beside_us(programs) || on_path(programs))
 		return true;
 	programs[0] = '\0';
-	return ha_fault(fault, "name their directory with --programs; pg_config --bindir prints it",
-					"PostgreSQL's programs were not found, neither beside pg_haops nor on PATH");
+	return ha_fault(fault,
+					"specify the directory of PostgreSQL's programs with --programs; pg_config --bindir "
+					"prints it",
+					"could not find PostgreSQL's programs in the directory of pg_haops or in PATH");
 }
 
 /* Keeps the first line of an answer. */
@@ -97,7 +99,8 @@ major_known(int major, const char *what, HaFault *fault)
 {
 	if (major >= MAJOR_MIN && major <= MAJOR_MAX)
 		return true;
-	return ha_fault(fault, NULL, "%s is of PostgreSQL %d; pg_haops knows %d to %d", what, major, MAJOR_MIN, MAJOR_MAX);
+	return ha_fault(fault, NULL, "\"%s\" belongs to PostgreSQL %d, but pg_haops supports only versions %d to %d", what,
+					major, MAJOR_MIN, MAJOR_MAX);
 }
 
 bool
@@ -111,7 +114,7 @@ ha_pgdata_programs_major(const char *programs, int *major, HaFault *fault)
 
 	if (!ha_files_path(path, programs, "postgres") || !ha_process_run(&job, &end) ||
 		sscanf(line, "postgres (PostgreSQL) %d", major) != 1)
-		return ha_fault(fault, NULL, "the program \"%s\" does not say its version", path);
+		return ha_fault(fault, NULL, "could not get the version of program \"%s\"", path);
 	return major_known(*major, path, fault);
 }
 
@@ -252,16 +255,16 @@ ha_pgdata_control(const char *programs, const char *data, HaControl *control, Ha
 
 	memset(control, 0, sizeof(*control));
 	if (!ha_files_path(path, programs, "pg_controldata"))
-		return ha_fault(fault, NULL, "the name of a program is too long");
+		return ha_fault(fault, NULL, "the path of a PostgreSQL program is too long");
 	if (!ha_process_run(&job, &end))
 	{
 		ha_process_end_text(&end, why, sizeof(why));
-		return ha_fault(fault, NULL, "the control file of \"%s\" can't be read: pg_controldata %s", data, why);
+		return ha_fault(fault, NULL, "could not read the control file of \"%s\": pg_controldata %s", data, why);
 	}
 	if (ha_pgdata_control_whole(control))
 		return true;
-	return ha_fault(fault, "its version of PostgreSQL must be the one of the programs that pg_haops uses",
-					"the control file of \"%s\" is damaged or of another version", data);
+	return ha_fault(fault, "check that pg_haops uses the programs of the data directory's PostgreSQL version",
+					"the control file of \"%s\" is damaged or belongs to another PostgreSQL version", data);
 }
 
 HaTli
@@ -282,9 +285,10 @@ ha_pgdata_major(const char *data, int *major, HaFault *fault)
 
 	free(text);
 	if (text == NULL && error != ENOENT && error != ENOTDIR)
-		return ha_fault(fault, NULL, "\"%s\" can't be read: %s", data, strerror(error));
+		return ha_fault(fault, NULL, "could not read data directory \"%s\": %s", data, strerror(error));
 	if (!ok)
-		return ha_fault(fault, NULL, "\"%s\" is no data directory of PostgreSQL: it has no PG_VERSION", data);
+		return ha_fault(fault, NULL, "\"%s\" is not a PostgreSQL data directory: PG_VERSION is missing or invalid",
+						data);
 	return major_known(*major, data, fault);
 }
 
@@ -305,7 +309,7 @@ ha_pgdata_setting(const char *programs, const char *config, const char *name, ch
 
 	value[0] = '\0';
 	if (!ha_files_path(path, programs, "postgres"))
-		return ha_fault(fault, NULL, "the name of a program is too long");
+		return ha_fault(fault, NULL, "the path of a PostgreSQL program is too long");
 	if (ha_process_run(&job, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
@@ -313,7 +317,7 @@ ha_pgdata_setting(const char *programs, const char *config, const char *name, ch
 						  ha_foreign_says(why, HA_FOREIGN_UNKNOWN_SETTING) ? HA_FAULT_UNKNOWN_SETTING : HA_FAULT_OTHER,
 						  ha_process_interrupted() ? NULL :
 													 "fix the configuration: the server would fail with the same error",
-						  "the setting %s can't be read from \"%s\": postgres %s", name, config, why);
+						  "could not read setting %s from \"%s\": postgres %s", name, config, why);
 }
 
 bool

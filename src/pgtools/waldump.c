@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/files.h"
+#include "common/path.h"
 #include "common/process.h"
 
 #define LINKS "pgsql_tmp.waldump" /* in the directory; PostgreSQL's programs pass such a name over */
@@ -49,18 +50,18 @@ ha_waldump_read(const HaWaldump *dump, HaTli tli, HaLsn from, const char *option
 	HaProcessEnd end;
 
 	if (!ha_files_path(program, dump->programs, "pg_waldump") || !ha_files_path(wal, dump->directory, "pg_wal"))
-		return ha_fault(fault, NULL, "the path \"%s\" is too long", dump->directory);
+		return ha_fault(fault, NULL, "path \"%s\" is too long", dump->directory);
 	snprintf(start, sizeof(start), HA_LSN_FORMAT, HA_LSN_ARGS(from));
 	ha_waldump_name(tli, from, dump->segment_bytes, first);
 	if (until <= from)
-		return ha_fault_lasting(fault, NULL, "there is no WAL file \"%s\"", first);
+		return ha_fault_lasting(fault, NULL, "WAL file \"%s\" is missing", first);
 	ha_waldump_name(tli, until - 1, dump->segment_bytes, last);
 
 	/* It ends with an error at the end of the WAL. */
 	if (ha_process_run(&job, &end) || (!end.timed_out && !end.interrupted && end.exit_code == 1))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
-	return ha_fault(fault, NULL, "WAL can't be read: pg_waldump %s", why);
+	return ha_fault(fault, NULL, "could not read WAL: pg_waldump %s", why);
 }
 
 /*
@@ -115,7 +116,7 @@ ha_waldump_follow(const HaWaldump *dump, const HaHistory *history, HaLsn from, H
 	bool ok = true;
 
 	if (!ha_files_path(links, dump->directory, LINKS))
-		return ha_fault(fault, NULL, "the path \"%s\" is too long", dump->directory);
+		return ha_fault(fault, NULL, "path \"%s\" is too long", dump->directory);
 	linked.directory = links;
 	for (uint32_t i = 0; ok && i < history->count; i++)
 	{
@@ -125,11 +126,10 @@ ha_waldump_follow(const HaWaldump *dump, const HaHistory *history, HaLsn from, H
 		if (end <= from)
 			continue;
 		if (!link_timeline(dump, history, i, &reached, links))
-			ok = ha_fault(fault, NULL, "\"%s\" can't be written: %s", links, strerror(errno));
+			ok = ha_fault(fault, NULL, "could not create links to WAL files in \"%s\": %s", links, strerror(errno));
 		else if (reached < end && reached < needed)
-			ok = ha_fault_lasting(fault, NULL,
-								  "the WAL at " HA_LSN_FORMAT " is gone, so nobody can tell whether a rewind is safe",
-								  HA_LSN_ARGS(reached));
+			ok = ha_fault_lasting(fault, NULL, "could not check whether a rewind is safe: the WAL at %s is missing",
+								  ha_path(HA_LSN_FORMAT, HA_LSN_ARGS(reached)).text);
 		else if (reached > from)
 			ok = ha_waldump_read(&linked, history->entry[i].tli, from, option, fault);
 		from = end;

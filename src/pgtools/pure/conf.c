@@ -6,7 +6,7 @@
 
 #include "pgtools/pure/conf.h"
 
-#define ADDED "\n# As on the leader, when this member joined:\n"
+#define ADDED "\n# Copied from the leader when this member joined:\n"
 
 static const char *const own[] = {"cluster_name",
 								  "config_file",
