@@ -39,17 +39,17 @@ ha_etcd_open(HaEtcd *etcd, const HaEtcdOptions *options, HaFault *fault)
 
 	*etcd = (HaEtcd){.options = *options, .timeout_ms = TIMEOUT_MS};
 	if (value[HA_ETCD_ENDPOINTS] == NULL)
-		return ha_fault(fault, "give --etcd URL", "pg_haops.etcd_endpoints is not set");
+		return ha_fault(fault, "specify --etcd URL", "pg_haops.etcd_endpoints is not set");
 	wrong = ha_etcd_endpoints_parse(value[HA_ETCD_ENDPOINTS],
 									value[HA_ETCD_CA_FILE] != NULL || value[HA_ETCD_CERT_FILE] != NULL,
 									&etcd->endpoints);
 	if (wrong != NULL)
-		return ha_fault(fault, NULL, "invalid endpoints of etcd: %s", wrong);
+		return ha_fault(fault, NULL, "invalid etcd endpoints: %s", wrong);
 	if ((value[HA_ETCD_USER] == NULL) != (value[HA_ETCD_PASSWORD_FILE] == NULL))
-		return ha_fault(fault, "give --etcd-user NAME and --etcd-password-file FILE",
-						"a login to etcd needs both a user and a password file");
+		return ha_fault(fault, "specify --etcd-user NAME and --etcd-password-file FILE",
+						"etcd authentication requires both a user and a password file");
 	if (value[HA_ETCD_PREFIX] == NULL || strlen(value[HA_ETCD_PREFIX]) > HA_ETCD_PREFIX_MAX)
-		return ha_fault(fault, NULL, "the prefix in etcd must have 1 to %d bytes", HA_ETCD_PREFIX_MAX);
+		return ha_fault(fault, NULL, "the etcd prefix must be 1 to %d bytes long", HA_ETCD_PREFIX_MAX);
 	for (int i = 0; i < etcd->endpoints.count; i++)
 		if ((etcd->handle[i] = curl_easy_init()) == NULL)
 			return ha_fault(fault, NULL, "out of memory");
@@ -82,15 +82,15 @@ explain(const HaEtcd *etcd, CURLcode code, const char *detail, HaFault *fault)
 				 code == CURLE_SSL_CONNECT_ERROR	? "if etcd has no TLS, use http://" :
 													  NULL,
 			 "%s",
-			 code == CURLE_OPERATION_TIMEDOUT ? "no answer in time; etcd may be unreachable, slow or without a quorum" :
+			 code == CURLE_OPERATION_TIMEDOUT ? "request timed out: etcd may be unreachable, slow or without a quorum" :
 				 code == CURLE_COULDNT_CONNECT ? "could not connect" :
-				 code == CURLE_WRITE_ERROR	   ? "the answer is larger than 32 MB" :
-				 code == CURLE_GOT_NOTHING	   ? "it closed the connection; it may need https" :
+				 code == CURLE_WRITE_ERROR	   ? "the response is larger than 32 MB" :
+				 code == CURLE_GOT_NOTHING	   ? "etcd closed the connection: the endpoint may require https" :
 				 detail[0] != '\0'			   ? detail :
 												 curl_easy_strerror(code));
 	for (int i = HA_ETCD_CA_FILE; i <= HA_ETCD_KEY_FILE; i++)
 		if (etcd->options.value[i] != NULL && access(etcd->options.value[i], R_OK) != 0)
-			ha_fault(fault, NULL, "could not read \"%s\": %s", etcd->options.value[i], strerror(errno));
+			ha_fault(fault, NULL, "could not read file \"%s\": %s", etcd->options.value[i], strerror(errno));
 }
 
 /* Sends what the caller has set on the current handle. */
@@ -150,7 +150,7 @@ post(HaEtcd *etcd, const char *path, const char *body, long timeout_ms, int *cod
 			ha_fault(fault, NULL, "%.160s", message);
 		else
 			ha_fault(fault, "use a client URL of etcd 3.4 or later, with enable-grpc-gateway: true",
-					 "not an answer of etcd's v3 gateway: HTTP %ld %.*s", answer.status,
+					 "the response is not from etcd's v3 gateway: HTTP %ld %.*s", answer.status,
 					 answer.text != NULL ? (int) strcspn(ha_path("%.120s", answer.text).text, "\r\n") : 0,
 					 answer.text != NULL ? answer.text : "");
 		json_decref(json);
@@ -211,7 +211,7 @@ ask_endpoint(HaEtcd *etcd, const char *path, const char *body, int *code, HaFaul
 		return answer;
 	if (etcd->options.value[HA_ETCD_USER] == NULL)
 	{
-		snprintf(fault->hint, sizeof(fault->hint), "give --etcd-user and --etcd-password-file");
+		snprintf(fault->hint, sizeof(fault->hint), "specify --etcd-user and --etcd-password-file");
 		return NULL;
 	}
 	if (ha_clock_boot_us() >= etcd->login_us)
@@ -251,7 +251,8 @@ ha_etcd_call(HaEtcd *etcd, const char *path, json_t *request, HaFault *fault)
 		if (i == 0 || code != 0) /* a refusal says more than a member that is down */
 			ha_fault(&best,
 					 code == PERMISSION_DENIED ?
-						 "grant the user's role access to that prefix, or give another with --etcd-prefix" :
+						 "grant the etcd user's role access to the prefix, or specify another prefix with "
+						 "--etcd-prefix" :
 						 code == RESOURCE_EXHAUSTED ? "compact and defragment etcd, then run etcdctl alarm disarm" :
 													  why.hint,
 					 "%s: %s", etcd->endpoints.url[etcd->current], why.text);

@@ -114,7 +114,7 @@ ha_kv_txn(HaEtcd *etcd, json_t *conditions, json_t *then, json_t *otherwise, HaK
 					   got.found);
 	if (!ok && answer != NULL)
 	{
-		ha_fault(fault, NULL, "%s: the answer does not fit the request", etcd->endpoints.url[etcd->current]);
+		ha_fault(fault, NULL, "%s: the response does not match the request", etcd->endpoints.url[etcd->current]);
 		ha_etcd_rotate(etcd);
 	}
 	json_decref(answer);

@@ -179,7 +179,7 @@ ha_patroni_read(HaEtcd *etcd, const char *scope, HaPatroni *patroni, HaFault *fa
 	const char *id = json_string_value(json_object_get(found, ha_path("%sinitialize", prefix.text).text));
 	bool ok = found != NULL &&
 		(id != NULL ||
-		 ha_fault(fault, "give the scope from patroni.yml, or /NAMESPACE/SCOPE", "etcd has no Patroni cluster at %s",
+		 ha_fault(fault, "specify the scope from patroni.yml, or /NAMESPACE/SCOPE", "etcd has no Patroni cluster at %s",
 				  prefix.text));
 
 	*patroni = (HaPatroni){.system_id = id != NULL ? strtoull(id, NULL, 10) : 0,

@@ -144,12 +144,12 @@ send_health(void)
 
 	if (relay.arbiter.restored)
 		snprintf(health.problem, sizeof(health.problem),
-				 "it was restored from a backup, or lacks this cluster's keys; run pg_haops consensus etcd");
+				 "etcd was restored from a backup, or lacks this cluster's keys; run pg_haops consensus etcd");
 	else if (!health.usable)
 		snprintf(health.problem, sizeof(health.problem), "%.*s", HA_STATUS_PROBLEM_SIZE - 1, relay.store.fault.text);
 	else if (relay.used_percent >= FULL_PERCENT)
 		snprintf(health.problem, sizeof(health.problem),
-				 "its database takes %d%% of the quota; compact and defragment it", relay.used_percent);
+				 "the etcd database uses %d%% of its quota; compact and defragment etcd", relay.used_percent);
 	ha_relay_packet_send(relay.socket, &health);
 
 	/* As a witness that is back does: a leader that has paused its heartbeats then resumes them. */

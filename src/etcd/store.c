@@ -61,7 +61,7 @@ read_state(HaEtcdStore *store, const json_t *found, HaArbiterState *state)
 		(ha_etcd_value_to_round((const uint8_t *) json_string_value(round), json_string_length(round), &state->round) &&
 		 ha_etcd_value_to_state((const uint8_t *) json_string_value(hard), json_string_length(hard), &state->hard) &&
 		 ha_uuid_equal(&state->hard.incarnation, &store->incarnation)) ||
-		ha_fault(&store->fault, NULL, "this cluster's keys are damaged; run pg_haops consensus etcd");
+		ha_fault(&store->fault, NULL, "this cluster's keys in etcd are damaged; run pg_haops consensus etcd");
 }
 
 static HaSwap
@@ -127,9 +127,10 @@ ha_etcd_store_check(HaEtcd *etcd, const HaUuid *cluster, HaFault *fault)
 		ok = ha_fault(
 			fault,
 			owner != NULL ?
-				"give another --etcd-prefix; if that cluster is gone, delete its keys with etcdctl del --prefix" :
-				"give another --etcd-prefix",
-			"%s in etcd %s", prefix, owner != NULL ? "belongs to another cluster" : "holds other keys");
+				"specify another --etcd-prefix; if that cluster no longer exists, delete its keys with etcdctl del "
+				"--prefix" :
+				"specify another --etcd-prefix",
+			"etcd prefix %s %s", prefix, owner != NULL ? "belongs to another cluster" : "already contains other keys");
 	json_decref(listing);
 	json_decref(found);
 	return ok && (is_writable(etcd, fault) || ha_fault_prefix(fault, "could not write to %s in etcd: ", prefix));

@@ -65,5 +65,5 @@ ha_etcd_endpoints_parse(const char *text, bool tls, HaEtcdEndpoints *endpoints)
 		snprintf(endpoints->url[endpoints->count++], sizeof(endpoints->url[0]), "%s://%.*s:%ld",
 				 secure ? "https" : "http", (int) length, host, port);
 	}
-	return endpoints->count > 0 ? NULL : "no endpoint is given";
+	return endpoints->count > 0 ? NULL : "no endpoint is specified";
 }

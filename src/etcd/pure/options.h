@@ -10,13 +10,13 @@
 #define HA_ETCD_OPTION_LIST(X, arg) \
 	X(arg, ENDPOINTS, "etcd_endpoints", "etcd", "URL,...", "endpoints of etcd, such as https://10.0.0.5:2379", \
 	  "Comma-separated client URLs of etcd.") \
-	X(arg, PREFIX, "etcd_prefix", "etcd-prefix", "PREFIX", "start of the keys; default: /pg_haops/CLUSTER/", \
-	  "Start of this cluster's keys in etcd.") \
+	X(arg, PREFIX, "etcd_prefix", "etcd-prefix", "PREFIX", "key prefix in etcd; default: /pg_haops/CLUSTER/", \
+	  "Prefix of this cluster's keys in etcd.") \
 	X(arg, USER, "etcd_user", "etcd-user", "NAME", "user in etcd", "User in etcd.") \
 	X(arg, PASSWORD_FILE, "etcd_password_file", "etcd-password-file", "FILE", "file with that user's password", \
 	  "File with the password of the user in etcd.") \
-	X(arg, CA_FILE, "etcd_ca_file", "etcd-ca", "FILE", "authority of etcd's certificates", \
-	  "Authority of etcd's certificates; empty means the system's.") \
+	X(arg, CA_FILE, "etcd_ca_file", "etcd-ca", "FILE", "CA certificate for verifying etcd", \
+	  "CA certificate file for verifying etcd; empty means the system's CA certificates.") \
 	X(arg, CERT_FILE, "etcd_cert_file", "etcd-cert", "FILE", "client certificate for etcd", \
 	  "Client certificate for etcd.") \
 	X(arg, KEY_FILE, "etcd_key_file", "etcd-key", "FILE", "private key of that certificate", \

@@ -54,7 +54,7 @@ ha_relay_define(void)
 								   &setting[i], "", PGC_SIGHUP, GUC_SUPERUSER_ONLY,
 								   i == HA_ETCD_ENDPOINTS ? check_endpoints : NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.consensus", "Shows the kind of quorum: builtin or etcd.",
-							   "pg_haops consensus changes it.", &unused, "builtin", PGC_INTERNAL,
+							   "Use the command pg_haops consensus to change it.", &unused, "builtin", PGC_INTERNAL,
 							   GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL, show_consensus);
 }
 
