@@ -34,7 +34,7 @@ of_leader(const HaNode *node)
 	if (hard->config.version.term != hard->term || hard->config.leader != hard->id)
 		return "a leader writes the configuration of its term";
 	if (!ha_set_has(hard->config.voters, hard->id))
-		return "a leader votes";
+		return "a leader is a voter";
 	if (ha_version_compare(node->committed, hard->config.version) > 0)
 		return "no configuration is newer than the leader's";
 	return NULL;
@@ -48,9 +48,9 @@ ha_invariant_violated(const HaNode *node, bool persist)
 	const char *violated = NULL;
 
 	if (node->lease_until_us != 0 && node->role != HA_ROLE_LEADER)
-		return "only a leader that has opened has a lease";
+		return "only a leader that accepts writes has a lease";
 	if (node->gate.open && node->role != HA_ROLE_LEADER)
-		return "only a leader that has opened has an open gate";
+		return "only a leader that accepts writes has an open gate";
 	if (node->gate.successor != 0 && leads && node->role != HA_ROLE_TRANSFERRING)
 		return "a leader holds WAL back only during a switchover";
 	if ((node->phase != HA_PHASE_NONE) != (node->role == HA_ROLE_CANDIDATE))
@@ -58,7 +58,7 @@ ha_invariant_violated(const HaNode *node, bool persist)
 	if (node->role == HA_ROLE_HELD)
 		return NULL;
 	if (node->phase != HA_PHASE_NONE && (node->granted & ~(config->voters | config->voters_previous)) != 0)
-		return "only voters elect";
+		return "only the votes of voters are counted";
 	if (!leads && (node->write_pending || node->shift != HA_SHIFT_NONE || node->drop_id != 0))
 		return "only a leader changes the configuration";
 	if (node->upstream != 0 && (leads || node->vote_pending || node->phase > HA_PHASE_PREVOTE))
