@@ -32,9 +32,9 @@ tell_difference(void *self, HaSpan of_leader, HaSpan of_member)
 	ha_bring_words(of_leader.at, of_leader.length, first, sizeof(first));
 	ha_bring_words(of_member.at, of_member.length, second, sizeof(second));
 	if (of_member.length == 0)
-		snprintf(sentence, sizeof(sentence), "%s lacks %s", pair->member, first);
+		snprintf(sentence, sizeof(sentence), "%s lacks the line %s", pair->member, first);
 	else if (of_leader.length == 0)
-		snprintf(sentence, sizeof(sentence), "%s has %s, and %s has not", pair->member, second, pair->leader);
+		snprintf(sentence, sizeof(sentence), "%s has %s, but %s does not", pair->member, second, pair->leader);
 	else
 		snprintf(sentence, sizeof(sentence), "%s has %s where %s has %s", pair->member, second, pair->leader, first);
 	ha_fault_clean(sentence);
@@ -59,8 +59,8 @@ ha_compare(const HaKey *key, const HaMember *leader, const HaMember *member, HaC
 					   ha_conf_compare_rules)(first.text[pair.file], second.text[pair.file], tell_difference, &pair);
 	if (ok && strcmp(first.network, second.network) != 0)
 	{
-		HaPath sentence = ha_path("%s admits members from \"%s\", and %s from \"%s\"", member->name, second.network,
-								  leader->name, first.network);
+		HaPath sentence = ha_path("%s accepts members from \"%s\", but %s accepts them from \"%s\"", member->name,
+								  second.network, leader->name, first.network);
 
 		(*count)++;
 		ha_fault_clean(sentence.text);
@@ -71,8 +71,9 @@ ha_compare(const HaKey *key, const HaMember *leader, const HaMember *member, HaC
 		(*count)++;
 		ha_fault_clean(first.issuer);
 		tell(self, HA_SHOWN_HBA, no_setting,
-			 ha_path("%s has no certificate of %s, as %s has: clients that verify it will refuse", member->name,
-					 first.issuer, leader->name)
+			 ha_path("%s has no certificate issued by %s, unlike %s: clients that verify certificates will refuse "
+					 "to connect",
+					 member->name, first.issuer, leader->name)
 				 .text);
 	}
 	ha_bring_free(&first);

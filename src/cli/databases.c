@@ -21,7 +21,8 @@ static HaPgTarget
 standalone_target(const HaReach *reach, const char *database, const char *application)
 {
 	HaPgTarget target = {reach->limit_us, .untracked = true,
-						 .login_hint = "outside a cluster, PGUSER and ~/.pgpass give the role and its password"};
+						 .login_hint = "on a server outside a cluster, specify the role in PGUSER and its password "
+									   "in ~/.pgpass"};
 	HaPostmaster postmaster;
 	const char *directory = postmaster.socket_directory;
 	HaPath host;
@@ -29,7 +30,7 @@ standalone_target(const HaReach *reach, const char *database, const char *applic
 	ha_pgdata_postmaster(reach->places.data, &postmaster);
 	if (!postmaster.alive)
 	{
-		ha_fault(&target.fault, "start it", "no server runs in \"%s\"", reach->places.data);
+		ha_fault(&target.fault, "start the server", "no server is running in \"%s\"", reach->places.data);
 		return target;
 	}
 	if (directory[0] == '\0')

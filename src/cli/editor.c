@@ -39,7 +39,9 @@ ha_editor_run(HaEditor *editor, const char *text, HaFault *fault)
 		return ha_fault(fault, NULL, "could not write \"%s\": %s", editor->path, strerror(errno));
 	if (run_editor(editor->path))
 		editor->text = ha_files_read(editor->path, TEXT_BYTES_MAX, &editor->length);
-	return editor->text != NULL || ha_fault(fault, "set EDITOR", "the editor has failed; nothing was changed");
+	return editor->text != NULL ||
+		ha_fault(fault, "check the environment variables VISUAL and EDITOR",
+				 "the editor failed, or the edited file could not be read; nothing was changed");
 }
 
 void
@@ -48,6 +50,6 @@ ha_editor_end(HaEditor *editor, bool accepted)
 	if (accepted || editor->text == NULL)
 		unlink(editor->path);
 	else
-		ha_command_say("what you wrote is kept in \"%s\"", editor->path);
+		ha_command_say("your edited text is saved in \"%s\"", editor->path);
 	free(editor->text);
 }

@@ -73,5 +73,5 @@ ha_etcd_new_member(HaMember *member, HaFault *fault)
 {
 	*member = (HaMember){.name = HA_ETCD_MEMBER, .flags = HA_MEMBER_ARBITER};
 	return ha_mac_random(&member->incarnation, sizeof(member->incarnation)) ||
-		ha_fault(fault, NULL, "the operating system gave no random numbers");
+		ha_fault(fault, NULL, "could not generate random numbers");
 }

@@ -130,12 +130,12 @@ ha_launch_server(const HaLocal *local, const char *log, HaFault *fault)
 	}
 	if (log == NULL && ha_machine_log() != NULL)
 		return ha_server_start(fault) ||
-			fault_with_log(fault, true, "the member is set up, and can be started again",
+			fault_with_log(fault, true, "fix the cause, then start the server again; the member is already set up",
 						   "pg_ctlcluster could not start the server");
 	if (ha_files_path(program, local->programs, "pg_ctl") && ha_process_run(&job, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
-	return ha_fault(fault, "check the server log", "the server could not be started: pg_ctl %s (log: %s)", why, path);
+	return ha_fault(fault, "check the server log", "could not start the server: pg_ctl %s (log: %s)", why, path);
 }
 
 bool
@@ -146,8 +146,8 @@ ha_launch_member(const HaLocal *local, const char *log, bool as_service, HaFault
 	if (!as_service || ha_server_install(local, log, fault))
 		return ha_launch_server(local, as_service && ha_machine_log() != NULL ? NULL : log, fault);
 	snprintf(fault->hint, sizeof(fault->hint),
-			 "the member is set up, and its server %s; fix the cause, and run pg_haops service",
-			 ha_launch_server(local, log, &ignored) ? "runs" : "is stopped");
+			 "the member is set up, and its server %s; fix the cause, then run pg_haops service",
+			 ha_launch_server(local, log, &ignored) ? "is running" : "is stopped");
 	return false;
 }
 
@@ -206,15 +206,16 @@ ha_launch_await(const HaLocal *local, HaContact *contact, HaId id, bool lead, Ha
 		if (!led || !needs_clone(&status, id))
 			hopeful_us = ha_clock_now().mono_us;
 		else if (ha_clock_now().mono_us > hopeful_us + HOPELESS_US)
-			return ha_fault(fault, "pg_haops status says why; pg_haops reinit makes a new copy",
-							"the server runs, but can't follow the leader without a new copy");
+			return ha_fault(fault, "run pg_haops status for the reason, and pg_haops reinit to clone the member again",
+							"the server is running, but cannot follow the leader until it is cloned again");
 		if (has_ended(local, began_us))
-			return fault_with_log(fault, true, "the member is set up, and can be started again",
-								  "the server was started, and has ended");
+			return fault_with_log(fault, true,
+								  "fix the cause, then start the server again; the member is already set up",
+								  "the server exited after it was started");
 		if (!ha_process_pause(ASK_US))
-			return ha_fault(fault, NULL, "interrupted; the server goes on");
+			return ha_fault(fault, NULL, "interrupted; the server keeps running");
 	}
-	return fault_with_log(fault, false, "the server's log and pg_haops status say more",
-						  lead ? "the server was started, but does not lead in time" :
-								 "the server was started, but does not follow and vote in time");
+	return fault_with_log(fault, false, "check the server log, and run pg_haops status",
+						  lead ? "the server was started, but did not become the leader in time" :
+								 "the server was started, but did not finish joining the cluster in time");
 }

@@ -136,7 +136,7 @@ choose(const List *list, HaFault *fault)
 				 server->data.text);
 	}
 	return list->count <= 1 || members == 1 ||
-		ha_fault(fault, "name one with --data", "this machine has several servers: %s", names);
+		ha_fault(fault, "specify the data directory with --data", "this machine has several servers: %s", names);
 }
 
 /* Where the program lies beside a server's, those are meant. */
@@ -239,7 +239,8 @@ bool
 ha_machine_check_startable(HaFault *fault)
 {
 	return located == NULL || !has_start_mode(located, "disabled") ||
-		ha_fault(fault, "write auto into that file", "\"%s\" says disabled", start_conf(located).text);
+		ha_fault(fault, "change \"disabled\" to \"auto\" in that file", "starting the server is disabled in \"%s\"",
+				 start_conf(located).text);
 }
 
 bool
@@ -248,10 +249,11 @@ ha_machine_check_port(int port, HaFault *fault)
 	for (const Listed *other = listed.server; other < listed.server + listed.count; other++)
 	{
 		if (other != located && other->port == port && has_start_mode(other, "auto"))
-			return ha_fault(
-				fault,
-				ha_path("use that server, or another port, or write manual into %.300s", start_conf(other).text).text,
-				"the server %d/%s would take port %d at the next boot", other->major, other->name, port);
+			return ha_fault(fault,
+							ha_path("use that server, choose another port, or change \"auto\" to \"manual\" in %.300s",
+									start_conf(other).text)
+								.text,
+							"server %d/%s would use port %d at the next boot", other->major, other->name, port);
 	}
 	return true;
 }
@@ -349,7 +351,7 @@ ha_machine_become(const struct passwd *owner, HaFault *fault)
 	setenv("USER", owner->pw_name, 1);
 	setenv("LOGNAME", owner->pw_name, 1);
 	if (initgroups(owner->pw_name, owner->pw_gid) != 0 || setgid(owner->pw_gid) != 0 || setuid(owner->pw_uid) != 0)
-		return ha_fault(fault, NULL, "root can't become the user %s: %s", getenv("USER"), strerror(errno));
+		return ha_fault(fault, NULL, "could not switch from root to user \"%s\": %s", getenv("USER"), strerror(errno));
 	(void) prctl(PR_SET_DUMPABLE, 1); /* or its children could not read the files that it holds for them in /proc */
 	return access(whole(".").text, X_OK) == 0 || chdir("/") == 0;
 }

@@ -27,8 +27,8 @@ static const struct
 	{"service", ha_cmd_service, "let systemd start a member at boot and after a crash", "service -D /srv/pg/data"},
 	{"install-extension", ha_cmd_install_extension, "create or update the extension in every database",
 	 "install-extension"},
-	{"status", ha_cmd_status, "show the cluster as its members see it", "status --watch", .group = "Look"},
-	{"doctor", ha_cmd_doctor, "find what would prevent a failover, and say what to do", "doctor"},
+	{"status", ha_cmd_status, "show the cluster as its members see it", "status --watch", .group = "Inspect"},
+	{"doctor", ha_cmd_doctor, "find what would prevent a failover, and suggest fixes", "doctor"},
 	{"events", ha_cmd_events, "show the cluster's events", "events --since 2h"},
 	{"report", ha_cmd_report, "write an inspection report for all members", "report --output report.html"},
 	{"clusters", ha_cmd_clusters, "list the clusters that use an etcd", "clusters --etcd http://10.0.0.9:2379"},
@@ -39,10 +39,10 @@ static const struct
 	{"sync", ha_cmd_sync, "set the number of synchronous standbys", "sync 1"},
 	{"priority", ha_cmd_priority, "set a member's election priority", "priority n2 200"},
 	{"tag", ha_cmd_tag, "tag a member as never-synchronous or clone-from", "tag n3 clone-from"},
-	{"vote", ha_cmd_vote, "give a member a vote, or take it away", "vote n3 off"},
+	{"vote", ha_cmd_vote, "grant or revoke a member's vote", "vote n3 off"},
 	{"consensus", ha_cmd_consensus, "use an existing etcd as the arbiter, or stop using it",
 	 "consensus etcd --etcd http://10.0.0.9:2379"},
-	{"rotate-key", ha_cmd_rotate_key, "give the cluster a new key, and its role a new password", "rotate-key"},
+	{"rotate-key", ha_cmd_rotate_key, "replace the cluster's key and the replication password", "rotate-key"},
 	{"switchover", ha_cmd_switchover, "make another member the leader", "switchover --to n2", .group = "Maintain"},
 	{"restart", ha_cmd_restart, "restart one standby, or all members one at a time", "restart --rolling"},
 	{"stop", ha_cmd_stop, "stop all nodes, for planned work", "stop --all"},
@@ -51,7 +51,7 @@ static const struct
 	{"upgrade", ha_cmd_upgrade, "put a newly installed version of pg_haops into use", "upgrade --dry-run"},
 	{"address", ha_cmd_address, "change the addresses of members", "address --member n2=10.0.0.12"},
 	{"relocate", ha_cmd_relocate, "record that a stopped member's directory was moved", "relocate -D /new/place"},
-	{"reinit", ha_cmd_reinit, "replace a standby's data by a new copy", "reinit n2", .group = "Repair and remove"},
+	{"reinit", ha_cmd_reinit, "replace a standby's data with a new copy", "reinit n2", .group = "Repair and remove"},
 	{"rejoin", ha_cmd_rejoin, "rewind or clone a stopped member, so that it can follow", "rejoin --clone"},
 	{"failover", ha_cmd_failover, "with --force: make this member lead without a majority", "failover --force"},
 	{"replace", ha_cmd_replace, "replace a lost member with this machine",
@@ -173,7 +173,7 @@ run(int argc, char **argv)
 	if (meant != NULL)
 		fprintf(stderr, "pg_haops: hint: did you mean pg_haops %s?\n", meant);
 	else
-		fprintf(stderr, "pg_haops: hint: pg_haops --help shows them\n");
+		fprintf(stderr, "pg_haops: hint: run pg_haops --help to list the commands\n");
 	return HA_EXIT_USAGE;
 }
 
@@ -184,7 +184,9 @@ main(int argc, char **argv)
 
 	if (argc < 2)
 	{
-		fprintf(stderr, "pg_haops: error: no command was given\npg_haops: hint: pg_haops --help shows them\n");
+		fprintf(stderr,
+				"pg_haops: error: no command specified\n"
+				"pg_haops: hint: run pg_haops --help to list the commands\n");
 		return HA_EXIT_USAGE;
 	}
 	if (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-V") == 0)

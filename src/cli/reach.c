@@ -33,7 +33,7 @@ ha_reach_address(const HaCommand *command, const char *option, const char *text,
 	*port = default_port;
 	if (ha_address_split(text, host, port) && !ha_address_is_any(host))
 		return true;
-	ha_command_misuse(command, "--%s: \"%.80s\" %s", option, text, ha_address_error(text));
+	ha_command_misuse(command, "option --%s: \"%.80s\" %s", option, text, ha_address_error(text));
 	return false;
 }
 
@@ -72,17 +72,17 @@ open_witness(HaReach *reach, HaFault *fault)
 	HaLocal *local = &reach->local;
 
 	if (realpath(reach->places.data, local->state) == NULL)
-		return ha_fault(fault, NULL, "\"%s\" can't be found", reach->places.data);
+		return ha_fault(fault, NULL, "could not find directory \"%s\"", reach->places.data);
 	if (reach->places.key != NULL)
 		snprintf(local->key_file, sizeof(local->key_file), "%s", reach->places.key);
 	else if (!ha_files_path(local->key_file, local->state, HA_WITNESS_KEY))
-		return ha_fault(fault, NULL, "the path is too long");
+		return ha_fault(fault, NULL, "the path of the witness's key file is too long");
 	local->state_inside = false;
 	if (!ha_format_check_member(local->state, fault) || !read_state(reach, fault))
 		return false;
 	if (reach->places.key == NULL && reach->needs_sql)
-		return ha_fault(fault, "run this on a member with data, or give the cluster's key by --key",
-						"a witness's key opens no PostgreSQL");
+		return ha_fault(fault, "run this command on a node, or specify the cluster's key with --key",
+						"cannot log in to PostgreSQL with a witness key");
 	if (reach->places.key == NULL)
 		reach->contact.witness = reach->hard.incarnation;
 	return true;
@@ -125,7 +125,7 @@ ha_reach_locate(HaLocalPlaces *places, const HaCommand *command, HaExit *code)
 	if (!ha_machine_locate(places, &fault))
 		ha_command_fail(command, &fault);
 	else if (places->data == NULL)
-		ha_command_misuse(command, "no member is named, and pg_lsclusters shows no server: give --data");
+		ha_command_misuse(command, "no data directory specified, and pg_lsclusters shows no server: specify --data");
 	return fault.text[0] == '\0' && places->data != NULL;
 }
 
@@ -137,7 +137,8 @@ tell_exposed_key(const HaLocalPlaces *places)
 
 	if (places->key != NULL && realpath(places->data, data) != NULL && realpath(places->key, key) != NULL &&
 		ha_settings_path(data, key) != key && strstr(key + strlen(data), "/pgsql_tmp") == NULL)
-		ha_command_say("remove \"%s\" afterwards: it lies in the data directory, and every base backup would have it",
+		ha_command_say("remove \"%s\" afterwards: this key file is in the data directory, so every base backup "
+					   "would contain it",
 					   key);
 }
 
@@ -156,8 +157,10 @@ ha_reach_become_with_key(HaLocalPlaces *places, HaKey *key, HaFault *fault)
 	if (owner != NULL && strcmp(owner->pw_name, "postgres") != 0 && strcmp(places->data, HA_WITNESS_STATE) != 0 &&
 		(stat(places->key, &file) != 0 || file.st_uid != owner->pw_uid))
 		return ha_fault(fault,
-						"name another directory with --data; if that is meant, give the key file to that account",
-						"\"%s\" belongs to %s, who would get the cluster's key", places->data, owner->pw_name);
+						"specify another directory with --data; if the directory is correct, make its owner the "
+						"owner of the key file",
+						"\"%s\" belongs to user %s, who would gain access to the cluster's key", places->data,
+						owner->pw_name);
 	tell_exposed_key(places);
 	return read || ha_local_read_key(places->key, key, fault);
 }
@@ -174,7 +177,7 @@ ha_reach_open(HaReach *reach, const HaCommand *command, HaExit *code)
 	ha_member_shorten_limit(reach->limit_us);
 	if (reach->through != NULL && reach->places.data != NULL)
 	{
-		ha_command_misuse(command, "--data and --through are two ways to the cluster: give one");
+		ha_command_misuse(command, "--data and --through cannot be used together");
 		return false;
 	}
 	if (reach->through == NULL && reach->places.data == NULL && getenv("PGDATA") == NULL &&
@@ -186,7 +189,7 @@ ha_reach_open(HaReach *reach, const HaCommand *command, HaExit *code)
 	{
 		if (reach->places.key == NULL)
 		{
-			ha_command_misuse(command, "--through needs --key");
+			ha_command_misuse(command, "--through requires --key");
 			return false;
 		}
 		if (!ha_reach_address(command, "through", reach->through, HA_DEFAULTS_PEER_PORT, host, &port))
@@ -223,7 +226,8 @@ ha_reach_named(const HaConfig *config, const char *name, HaFault *fault)
 	{
 		if (strcmp(config->member[i].name, name) == 0 && ha_member_is_arbiter(&config->member[i]))
 		{
-			ha_fault(fault, "pg_haops consensus adds and removes it", "%s is the arbiter, not a server", name);
+			ha_fault(fault, "use pg_haops consensus to add or remove the arbiter", "%s is the arbiter, not a server",
+					 name);
 			return NULL;
 		}
 		if (strcmp(config->member[i].name, name) == 0)
@@ -231,7 +235,7 @@ ha_reach_named(const HaConfig *config, const char *name, HaFault *fault)
 		used += (size_t) snprintf(names + used, sizeof(names) - used, "%s%s", i > 0 ? ", " : "",
 								  config->member[i].name);
 	}
-	ha_fault(fault, NULL, "no member is called \"%.40s\"; there are %s", name, names);
+	ha_fault(fault, NULL, "no member is called \"%.40s\"; the members are %s", name, names);
 	return NULL;
 }
 
@@ -268,8 +272,9 @@ ha_reach_wal_refused(const HaReach *reach, const HaMember *member, bool logs_in,
 		ha_fault_has_sqlstate(&said, HA_SQLSTATE_TOO_MANY_CONNECTIONS) || said.code == HA_FAULT_TIMEOUT;
 	if ((!logs_in || harmless) && !ha_foreign_says(said.text, HA_FOREIGN_HBA_REJECTS))
 		return false;
-	ha_fault(fault, "put the lines of pg_haops at the top of its pg_hba.conf, as on the other members, and reload",
-			 "nobody here could follow %s: %s", member->name, said.text);
+	ha_fault(fault,
+			 "put the rules of pg_haops at the top of that member's pg_hba.conf, as on the other members, and reload",
+			 "could not open a replication connection from this machine to %s: %s", member->name, said.text);
 	return true;
 }
 
@@ -285,7 +290,7 @@ ha_reach_would_start(const HaReach *reach, const HaMember *member, HaFault *faul
 		return true;
 	if (!ha_pgconn_value(ha_member_target(&reach->contact.key, member), HA_SQL("SHOW pg_haops.shown_start"), answer,
 						 sizeof(answer), &why))
-		ha_command_say("whether %s would start again is not known: it takes no question", member->name);
+		ha_command_say("could not check whether %s would start again: the query to its server failed", member->name);
 	else if (strncmp(answer, "ok", 2) == 0 &&
 			 ha_pgconn_value(ha_member_target(&reach->contact.key, member), HA_SQL_LITERALS(HA_LOGIN_TRY_SQL, ""),
 							 rules, sizeof(rules), &why) &&
@@ -309,9 +314,10 @@ ha_reach_await_vote(HaReach *reach, HaId id, bool votes, HaStatus *status, HaFau
 			return true;
 		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(50 * HA_US_PER_MS))
 			return ha_fault(fault,
-							votes ? "the member gets its vote when it runs and has caught up" :
-									"the member loses its vote when enough of the others answer",
-							"the change is stored, but not in force yet");
+							votes ? "make sure that the member is running; it gets its vote when it has caught up" :
+									"make sure that the other members are running; the vote is revoked when enough "
+									"of them answer",
+							"the change is stored, but not in effect yet");
 	}
 	return false;
 }

@@ -37,16 +37,20 @@ typedef struct HaReach
 	 HA_OPTION_TEXT, \
 	 &(reach).places.data, \
 	 "DIR", \
-	 "directory of a member on this machine; default:\nPGDATA, or the one that pg_lsclusters shows", \
+	 "directory of a member on this machine; default:\n" \
+	 "PGDATA, or the server that pg_lsclusters shows", \
 	 0, \
 	 0}, \
-		{"through", HA_OPTION_TEXT, &(reach).through, "HOST[:PORT]", "or the peer address of any member, with --key"}, \
+		{"through", HA_OPTION_TEXT, &(reach).through, "HOST[:PORT]", \
+		 "peer address of any member, instead of --data;\n" \
+		 "requires --key"}, \
 		{"key", HA_OPTION_TEXT, &(reach).places.key, "FILE", "the cluster's key file", 0, 0}, \
 		{"config", \
 		 HA_OPTION_TEXT, \
 		 &(reach).places.config, \
 		 "DIR", \
-		 "where postgresql.conf is, when not in the data directory", \
+		 "where postgresql.conf is, when not in the data\n" \
+		 "directory", \
 		 0, \
 		 0}, \
 		{"programs", HA_OPTION_TEXT, &(reach).places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0}, \

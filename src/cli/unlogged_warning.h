@@ -5,8 +5,8 @@
 #define HA_CLI_UNLOGGED_WARNING_H
 
 #define HA_UNLOGGED_WARNING \
-	"unlogged tables and sequences are reset by a crash and by every change of leader (failover, switchover, rolling " \
-	"restart); they survive a clean restart after which the same member leads"
+	"unlogged tables and sequences are reset by a crash and by every change of leader (failover, switchover, " \
+	"rolling restart), but survive a clean restart if the leader stays the same"
 
 /* On the leader, the databases that have any. Init forks show them without a connection to each database. */
 #define HA_UNLOGGED_DATABASES_SQL \

@@ -52,7 +52,7 @@ ha_versions_are_mixed(const HaVersions *versions, const HaConfig *config, char *
 
 		if (version[0] == '\0')
 			continue;
-		ha_text_format(&list, "%s%s runs %s", previous != NULL ? ", " : "", config->member[i].name, version);
+		ha_text_format(&list, "%s%s runs version %s", previous != NULL ? ", " : "", config->member[i].name, version);
 		mixed = mixed || (previous != NULL && strcmp(previous, version) != 0);
 		previous = version;
 	}
@@ -63,7 +63,8 @@ static bool
 applies(HaExtensionAction action, const HaDatabase *database)
 {
 	if (action == HA_EXTENSION_INSTALL && database->allows_connections && !database->takes_script)
-		ha_command_say("database %s: skipped, because its encoding cannot hold the extension; it is watched without it",
+		ha_command_say("database %s: skipped, because the extension does not support its encoding; the database is "
+					   "still monitored",
 					   database->label);
 	return action != HA_EXTENSION_INSTALL || (database->allows_connections && database->takes_script);
 }

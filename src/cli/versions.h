@@ -6,7 +6,7 @@
 
 #include "cli/databases.h"
 
-#define HA_VERSIONS_MIXED_HINT "install the newest one on all machines, then run pg_haops upgrade"
+#define HA_VERSIONS_MIXED_HINT "install the newest version on all machines, then run pg_haops upgrade"
 
 typedef struct HaVersions
 {

@@ -61,11 +61,13 @@ try_everywhere(const HaChange *change, const char *text, const char *changes, Ha
 		if (ha_pgconn_value(target_of(change, member), HA_SQL("SELECT 1"), NULL, 0, fault))
 			*asked |= ha_set_of(member->id);
 		else if (!has_settings)
-			ha_command_say("%s does not answer, or refuses the login; it checks the rules itself when they arrive",
+			ha_command_say("could not log in to %s; that node will check the rules itself when it receives them",
 						   member->name);
 		else if (!change->force)
-			return ha_fault(fault, "with --force, that member gets the change unchecked when it returns",
-							"%s can't try the change: its PostgreSQL does not answer, or refuses the login",
+			return ha_fault(fault,
+							"start that node, or specify --force to apply the change there without a check "
+							"when it returns",
+							"could not check the change on %s: its PostgreSQL does not answer, or refuses the login",
 							member->name);
 		if (has_settings && ha_set_has(*asked, member->id) &&
 			!ha_pgconn_value(target_of(change, member), HA_SQL_LITERALS(TRY_SQL, text), NULL, 0, fault))
@@ -88,10 +90,10 @@ await_version(const HaChange *change, const HaMember *member, int version, HaFau
 		atoi(answer) < version)
 	{
 		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
-			return ha_fault(
-				fault,
-				"its replay may be behind (haops.replication_lag), or postgresql.conf may not include " HA_LEDGER_FILE,
-				"the leader has stored version %d, but it is not in force on %s yet", version, member->name);
+			return ha_fault(fault,
+							"check haops.replication_lag, and that the node's postgresql.conf includes " HA_LEDGER_FILE,
+							"the leader has stored version %d of the settings, but it is not in effect on %s yet",
+							version, member->name);
 	}
 	return true;
 }
@@ -104,7 +106,7 @@ archives_by_library(const HaChange *change, const HaMember *member)
 	return ha_pgconn_value(target_of(change, member), HA_SQL("SHOW archive_library"), library, sizeof(library),
 						   &(HaFault){0}) &&
 		library[0] != '\0' &&
-		printf("%s ignores archive_command, for its archive_library is %s%s\n", member->name, library,
+		printf("%s ignores archive_command, because its archive_library is %s%s\n", member->name, library,
 			   strcmp(library, "pg_haops") == 0 ? ": change pg_haops.archive_command in its postgresql.conf" : "") > 0;
 }
 
@@ -127,13 +129,14 @@ tell_hindrances(const HaChange *change, const HaMember *member, const char *chan
 			*kept |= ha_set_of(member->id);
 		*kept |= own.length > 0 && ha_conf_name(line).length < line.length ? ha_set_of(member->id) : 0;
 		if (altered)
-			printf("%s keeps its own %.*s: run ALTER SYSTEM RESET there, and reload%s\n", member->name,
+			printf("%s keeps its own %.*s: run ALTER SYSTEM RESET on that node, and reload%s\n", member->name,
 				   ha_conf_name(line).length, line.at,
 				   ha_conf_is(ha_conf_name(line), "archive_mode") ?
-					   "; but a restored copy first needs an archive of its own" :
+					   "; if the node was restored from a backup, set up a separate archive for it first" :
 					   "");
 		else if (own.length > 0)
-			printf("%s keeps its own %.*s: remove it there\n", member->name, own.length, own.at);
+			printf("%s keeps its own %.*s: remove that setting to use the cluster's value\n", member->name, own.length,
+				   own.at);
 	}
 	return ha_pgconn_value(target_of(change, member), HA_SQL(HA_BRING_PENDING_SQL), text, sizeof(text), &ignored) &&
 		text[0] != '\0' && printf("%s needs a restart for %s\n", member->name, text) > 0;
@@ -163,7 +166,7 @@ store_or_take_back(const HaChange *change, struct pg_conn *session, const char *
 	bool has_room = ha_pgconn_value(target_of(change, leader_of(change)), HA_SQL("SELECT 1"), NULL, 0, &why);
 
 	if (!ha_pgconn_value(ha_pgconn_session(session, limit_us), HA_SQL_LITERALS(STORE_SQL, next), NULL, 0, fault))
-		return ha_fault_prefix(fault, "look at pg_haops config history: ");
+		return ha_fault_prefix(fault, "could not confirm that the change was stored (check pg_haops config history): ");
 	if (!has_room || await_version(change, leader_of(change), ha_ledger_version(next), fault))
 		return true;
 	ha_process_clear_interrupt();
@@ -174,7 +177,7 @@ store_or_take_back(const HaChange *change, struct pg_conn *session, const char *
 		!ha_pgconn_value(ha_pgconn_session(session, limit_us), HA_SQL_LITERALS(STORE_SQL, back), NULL, 0, fault))
 		return false;
 	(void) await_version(change, leader_of(change), ha_ledger_version(back), fault);
-	return ha_fault(fault, NULL, "the change was taken back, for members could not log in with it: %s", why.text);
+	return ha_fault(fault, NULL, "the change was reverted, because it prevented members from logging in: %s", why.text);
 }
 
 static bool
@@ -214,8 +217,8 @@ nobody_has_settings(const HaChange *change, HaFault *fault)
 			atoi(version) > 0)
 			return ha_fault(fault,
 							"copy " HA_LEDGER_FILE " from that member's data directory to the leader's, and reload",
-							"%s has version %d of the cluster's settings, and the leader none", member->name,
-							atoi(version));
+							"%s has version %d of the cluster's settings, but the leader has no settings file",
+							member->name, atoi(version));
 	}
 	return true;
 }
@@ -236,7 +239,7 @@ tell_effect(const HaChange *change, const char *changes, HaSet asked, HaFault *f
 	fflush(stdout);
 	return kept != asked || asked == 0 ||
 		ha_fault(fault, "the change is stored anyway; settings not listed above are in effect",
-				 "every member keeps a value of its own");
+				 "every node that was checked overrides a setting with its own value");
 }
 
 /* Version 0 is empty. When all have it, whoever leads has a file, and so ends a change that a failover has lost. */
@@ -261,7 +264,7 @@ ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
 		return ha_fault(fault, NULL, "the settings are too long");
 	if (count == 0)
 	{
-		puts("that changes nothing");
+		puts("nothing to change");
 		return tell_effect(change, changes, ha_config_data(config), fault);
 	}
 	if ((is_first && !nobody_has_settings(change, fault)) || !try_everywhere(change, next, changes, &asked, fault))
@@ -269,7 +272,7 @@ ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
 	if ((is_first && !store(change, first, asked, fault)) || !store(change, next, asked, fault))
 		return false;
 	printf("version %d of the cluster's settings is on %s\n", ha_ledger_version(next),
-		   asked == ha_config_data(config) ? "every member" : "the members that answer");
+		   asked == ha_config_data(config) ? "every member" : "the members that answered");
 	for (const HaMember *member = config->member; member < config->member + config->member_count; member++)
 	{
 		if (ha_members_row(change->leader, member).delayed)

@@ -21,29 +21,31 @@ static long undone;
 static bool as_json;
 static HaAuthFileKind rules_of = HA_AUTH_FILE_KINDS; /* This is the value while the command is about settings. */
 
-static const HaOption options[] =
-	{HA_REACH_OPTIONS(reach),
-	 {"member", HA_OPTION_TEXT, &of_member, "NAME", "show, diff: only this member; not for hba and ident", 0, 0},
-	 {"force", HA_OPTION_FLAG, &change.force, NULL,
-	  "apply settings although a member does not answer,\nor rules although they would lock out a client", 0, 0},
-	 {"json", HA_OPTION_FLAG, &as_json, NULL, "show, diff, history: print JSON", 0, 0},
-	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
+static const HaOption options[] = {HA_REACH_OPTIONS(reach),
+								   {"member", HA_OPTION_TEXT, &of_member, "NAME",
+									"show, diff: only this member; not for hba and ident", 0, 0},
+								   {"force", HA_OPTION_FLAG, &change.force, NULL,
+									"apply settings even if a member does not answer,\n"
+									"and rules even if they would lock out a client",
+									0, 0},
+								   {"json", HA_OPTION_FLAG, &as_json, NULL, "show, diff, history: print JSON", 0, 0},
+								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"config",
 								  "WHAT [OPTION]...",
-								  "  set NAME=VALUE...  gives every member these settings, if each accepts them\n"
-								  "  reset NAME...      removes them, so each member's own files apply again\n"
-								  "  edit               sets and resets them in your editor\n"
-								  "  history            the changes, and who made them\n"
+								  "  set NAME=VALUE...  applies settings on all nodes, if each accepts them\n"
+								  "  reset NAME...      removes settings, so each node's own files apply again\n"
+								  "  edit               sets and resets settings in your editor\n"
+								  "  history            lists the changes, and who made them\n"
 								  "  undo [VERSION]     reverts a change; by default the last one\n"
-								  "  show               the settings in the leader's files, with secrets masked\n"
-								  "  diff               differences from the leader; exit code 3 if there are any\n"
-								  "  hba show           the rules of pg_hba.conf that all nodes share, and local ones\n"
-								  "  hba edit           changes them in your editor, if each node accepts them\n"
-								  "  hba set FILE       replaces them by those in FILE; - is standard input\n"
-								  "  hba reset          ends the sharing: each node has its own earlier rules again\n"
-								  "  hba history        the changes of these rules\n"
-								  "  hba undo [VERSION]  reverts one; by default the last\n"
+								  "  show               shows the settings in the leader's files, secrets masked\n"
+								  "  diff               shows differences from the leader; exit code 3 if any\n"
+								  "  hba show           shows the shared and the local rules of pg_hba.conf\n"
+								  "  hba edit           edits the shared rules; each node must accept them\n"
+								  "  hba set FILE       replaces the shared rules with FILE; - is standard input\n"
+								  "  hba reset          stops sharing, and restores each node's earlier rules\n"
+								  "  hba history        lists the changes of the shared rules\n"
+								  "  hba undo [VERSION]  reverts a change of the rules; by default the last one\n"
 								  "  ident WHAT         does the same for pg_ident.conf",
 								  options,
 								  true,
@@ -128,7 +130,7 @@ diff(const HaConfig *config, const HaMember *leader, const HaMember *only)
 	if (as_json)
 		ha_json_output_print(json_pack("{sssO}", "leader", leader->name, "differences", list));
 	else if (code == HA_EXIT_OK && differences == 0)
-		printf("no difference from %s, which leads\n", leader->name);
+		printf("no difference from the leader, %s\n", leader->name);
 	json_decref(list);
 	return code == HA_EXIT_OK && differences > 0 ? HA_EXIT_UNHEALTHY : code;
 }
@@ -168,7 +170,9 @@ run(const char *verb)
 	leader = ha_config_member(&status.config, status.id);
 	if (leader == NULL || (named != NULL && (named->flags & HA_MEMBER_DATA) == 0))
 	{
-		ha_fault(&fault, NULL, leader == NULL ? "the leader is just leaving" : "a witness has no such files");
+		ha_fault(&fault, NULL,
+				 leader == NULL ? "the leader is leaving the cluster" :
+								  "a witness has no PostgreSQL configuration files");
 		return ha_command_fail(&command, &fault);
 	}
 	change.leader = &status;
@@ -205,7 +209,8 @@ read_words(const char *verb, int count, char **word)
 	bool ok = count > 0;
 
 	if (of_member != NULL && !looks)
-		return ha_command_misuse(&command, "--member goes with show and diff: a change is one for all members");
+		return ha_command_misuse(&command,
+								 "--member can be used only with show and diff: a change applies to all members");
 	if (sets || strcmp(verb, "reset") == 0)
 	{
 		for (int i = 0; ok && i < count; i++)
@@ -213,17 +218,22 @@ read_words(const char *verb, int count, char **word)
 			bool apart = sets && i + 2 < count && strcmp(word[i + 1], "=") == 0;
 
 			if (strpbrk(word[i + (apart ? 2 : 0)], "\t\r\n") != NULL)
-				return ha_command_misuse(&command, "a setting cannot contain a tab or a line end");
+				return ha_command_misuse(&command, "a setting cannot contain a tab or a line break");
 			ok = read_change(apart ? ha_path("%s=%s", word[i], word[i + 2]).text : ha_command_setting(word[i]), sets);
 			i += apart ? 2 : 0;
 		}
-		return ok ? HA_EXIT_OK : ha_command_misuse(&command, sets ? "set takes NAME=VALUE" : "reset takes names");
+		return ok ? HA_EXIT_OK :
+					ha_command_misuse(&command,
+									  sets ? "set requires arguments of the form NAME=VALUE" :
+											 "reset requires names of settings, without values");
 	}
 	if (strcmp(verb, "undo") == 0 && count == 1)
 		return ha_command_number(&command, "VERSION", word[0], 1, 999999999, &undone) ? HA_EXIT_OK : HA_EXIT_USAGE;
 	if (count == 0 && (looks || strcmp(verb, "edit") == 0 || strcmp(verb, "history") == 0 || strcmp(verb, "undo") == 0))
 		return HA_EXIT_OK;
-	return ha_command_misuse(&command, "say set, reset, edit, history, undo, show, diff, hba or ident");
+	return ha_command_misuse(&command,
+							 "unknown subcommand or extra argument: expected set, reset, edit, history, undo, show, "
+							 "diff, hba or ident");
 }
 
 static HaExit
@@ -232,7 +242,7 @@ read_rules_words(const char *verb, int count, char **word)
 	HaFault fault = {.text = ""};
 
 	if (of_member != NULL)
-		return ha_command_misuse(&command, "--member does not go with hba and ident, which are for all nodes");
+		return ha_command_misuse(&command, "--member cannot be used with hba and ident, which apply to all nodes");
 	if (strcmp(verb, "set") == 0 && count == 1)
 		return ha_config_rules_read(rules_of, word[0], changes, &fault) ? HA_EXIT_OK :
 																		  ha_command_fail(&command, &fault);
@@ -244,7 +254,7 @@ read_rules_words(const char *verb, int count, char **word)
 	if ((strcmp(verb, "undo") == 0 && count <= 1) ||
 		(count == 0 && (strcmp(verb, "show") == 0 || strcmp(verb, "edit") == 0 || strcmp(verb, "history") == 0)))
 		return read_words(verb, count, word);
-	return ha_command_misuse(&command, "after hba or ident, say show, edit, set FILE, reset, history or undo");
+	return ha_command_misuse(&command, "after hba or ident, specify show, edit, set FILE, reset, history or undo");
 }
 
 int
@@ -263,7 +273,7 @@ ha_cmd_config(int argc, char **argv)
 		verb = operand < argc ? argv[operand++] : "";
 	}
 	if (as_json && strcmp(verb, "show") != 0 && strcmp(verb, "diff") != 0 && strcmp(verb, "history") != 0)
-		return ha_command_misuse(&command, "--json goes with show, diff and history");
+		return ha_command_misuse(&command, "--json can be used only with show, diff and history");
 	code = (rules_of != HA_AUTH_FILE_KINDS ? read_rules_words : read_words)(verb, argc - operand, argv + operand);
 	if (code != HA_EXIT_OK || !ha_reach_open(&reach, &command, &code))
 		return code;

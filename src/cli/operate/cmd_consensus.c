@@ -23,15 +23,15 @@ static const HaOption options[] = {HA_REACH_OPTIONS(reach),
 									"with builtin: even if only two voters remain", 0, 0},
 								   HA_ETCD_OPTIONS_AND_END(given)};
 
-static const HaCommand command =
-	{"consensus",
-	 "etcd|builtin [OPTION]...",
-	 "Makes an existing etcd the arbiter, or returns to a plain majority. Nothing restarts.\n"
-	 "Files must have the same path on every server. Without --etcd, the present settings are\n"
-	 "kept; that is how a restored etcd gets its vote back.",
-	 options,
-	 false,
-	 1};
+static const HaCommand command = {"consensus",
+								  "etcd|builtin [OPTION]...",
+								  "Makes an existing etcd the arbiter, or returns to a plain majority. No server\n"
+								  "restarts. Files named in options must have the same path on every server.\n"
+								  "Without --etcd, the current settings are used; run the command that way to\n"
+								  "return the vote to an etcd that was restored from a backup.",
+								  options,
+								  false,
+								  1};
 
 static bool
 ask_leader(HaFault *fault)
@@ -106,16 +106,19 @@ check_members(HaSet arbiter, HaFault *fault)
 		if (ha_member_is_arbiter(member))
 			continue;
 		if (strcmp(member->name, HA_ETCD_MEMBER) == 0)
-			return ha_fault(fault, "replace it by one with another name", "a member is called " HA_ETCD_MEMBER);
+			return ha_fault(fault, "replace that member with a member of another name",
+							"a member has the reserved name " HA_ETCD_MEMBER);
 		if (!ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, fault))
-			return ha_fault(fault, "start it, or remove it with pg_haops leave --member", "%s does not answer",
+			return ha_fault(fault, "start that member, or remove it with pg_haops leave --member", "%s does not answer",
 							member->name);
 		if (strverscmp(own.software, "1.1") < 0)
-			return ha_fault(fault, "upgrade it first", "%s runs pg_haops %s, which cannot use etcd", member->name,
-							own.software);
+			return ha_fault(fault, "upgrade that member first", "%s runs pg_haops %s, which cannot use etcd",
+							member->name, own.software);
 		if ((arbiter & ~own.reaches) != 0)
-			return ha_fault(fault, "every server needs the files, and a way to etcd", "%s cannot use etcd: %s",
-							member->name, own.etcd_problem[0] != '\0' ? own.etcd_problem : "no answer yet");
+			return ha_fault(fault,
+							"check that every server can connect to etcd, and has the files named in the options",
+							"%s cannot use etcd: %s", member->name,
+							own.etcd_problem[0] != '\0' ? own.etcd_problem : "no answer yet");
 	}
 	return true;
 }
@@ -145,13 +148,13 @@ add_arbiter(HaEtcd *etcd, HaFault *fault)
 	member.id = ha_set_first(ha_config_arbiter(&leader.config));
 	member.flags = 0;
 	if (member.id == 0)
-		return ha_fault(fault, "try again", "the members have changed meanwhile");
+		return ha_fault(fault, "try again", "the cluster's membership changed while etcd was being added");
 	if (ha_etcd_store_create(etcd, &leader, fault) && await_members(fault))
 		return request(HA_REQUEST_SET_VOTE, &member, fault) &&
 			ha_reach_await_vote(&reach, member.id, true, &leader, fault);
 	ha_process_clear_interrupt();
 	(void) drop_arbiter(&given, &(HaFault){0});
-	return ha_fault_prefix(fault, "etcd has no vote: ");
+	return ha_fault_prefix(fault, "could not make etcd a voter: ");
 }
 
 static void
@@ -202,8 +205,8 @@ use_builtin(HaFault *fault)
 	HaSet arbiter = ha_config_arbiter(&leader.config);
 
 	if ((arbiter & leader.config.voters) != 0 && ha_set_count(leader.config.voters & ~arbiter) == 2 && !force)
-		return ha_fault(fault, "add a witness or a third node first, or give --force",
-						"two voters would remain, and the loss of either would stop the writes");
+		return ha_fault(fault, "add a witness or a third node first, or specify --force",
+						"only two voters would remain: if either fails, writes stop");
 	if (arbiter != 0 && !(read_present(fault) && drop_arbiter(&present, fault)))
 		return false;
 	puts("writes need a majority of the voters; etcd is not used");
@@ -224,7 +227,7 @@ ha_cmd_consensus(int argc, char **argv)
 	if (!to_etcd && strcmp(argv[operand], "builtin") != 0)
 		return ha_command_misuse(&command, "expected etcd or builtin, not \"%.40s\"", argv[operand]);
 	if (ha_etcd_options_settle(&given) && !to_etcd)
-		return ha_command_misuse(&command, "builtin takes no options for etcd");
+		return ha_command_misuse(&command, "etcd options cannot be used with builtin");
 	if (!ha_reach_open(&reach, &command, &code))
 		return code;
 	ha_process_catch_signals();

@@ -31,7 +31,9 @@ static const HaOption options[] =
 	 {"yes-i-accept-loss", HA_OPTION_TEXT, &given.accept, "CLUSTER",
 	  "the cluster's name, to skip the confirmation prompt", 0, 0},
 	 {"config", HA_OPTION_TEXT, &given.reach.places.config, "DIR",
-	  "where postgresql.conf is, when not in the data directory", 0, 0},
+	  "where postgresql.conf is, when not in the data\n"
+	  "directory",
+	  0, 0},
 	 {"programs", HA_OPTION_TEXT, &given.reach.places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {"timeout", HA_OPTION_NUMBER, &given.reach.timeout_s, "SECONDS", "how long to wait for the promotion (60)", 1,
 	  3600},
@@ -39,8 +41,8 @@ static const HaOption options[] =
 
 static const HaCommand command = {"failover", "--force --data DIR [OPTION]...",
 								  "Makes the member on this machine the leader without a majority. Use it when the\n"
-								  "other members are permanently lost, or when the leader is lost and status says\n"
-								  "that there is no automatic failover.\n"
+								  "other members are permanently lost, or when the leader is lost and status\n"
+								  "reports that there is no automatic failover.\n"
 								  "Commits that this member did not receive are lost. If the old leader is only\n"
 								  "cut off, both accept writes until it learns of the new leader. Until the others\n"
 								  "have rejoined, do not start them while this member is down or cut off: anything\n"
@@ -66,40 +68,43 @@ show_loss(const HaStatus *self)
 		if ((member->flags & HA_MEMBER_DATA) == 0)
 			printf("  %-16s witness, no data\n", member->name);
 		else if (summary == NULL || summary->position.lsn == 0)
-			printf("  %-16s what it holds is not known\n", member->name);
+			printf("  %-16s WAL position unknown\n", member->name);
 		else if (ha_position_compare(summary->position, self->position) > 0)
-			printf("  %-16s held MORE when last heard of: up to " HA_LSN_FORMAT " of term %" PRIu64 "\n", member->name,
-				   HA_LSN_ARGS(summary->position.lsn), summary->position.wal_term);
+			printf("  %-16s had MORE WAL at the last contact: up to " HA_LSN_FORMAT " of term %" PRIu64 "\n",
+				   member->name, HA_LSN_ARGS(summary->position.lsn), summary->position.wal_term);
 		else
-			printf("  %-16s held no more than this one when last heard of\n", member->name);
+			printf("  %-16s had no more WAL than this member at the last contact\n", member->name);
 	}
 	if (self->config.rule.sync && self->config.rule.k > 0)
-		printf("Commits waited for %u standbys: what this one has not received may have been acknowledged.\n",
+		printf("Commits waited for %u of the standbys: this member may lack commits that were acknowledged.\n",
 			   self->config.rule.k);
 	else
-		printf("Commits waited for no standby: what this one has not received may have been acknowledged.\n");
+		printf("Commits did not wait for a standby: this member may lack commits that were acknowledged.\n");
 	if (barred != NULL && barred->missing_bytes != 0)
 	{
 		ha_status_bytes_text((int64_t) barred->missing_bytes, amount);
-		printf("At least %s of WAL with acknowledged commits will be lost; starting the last leader would lose none.\n",
+		printf("At least %s of WAL with acknowledged commits will be lost. To lose none, start the last leader "
+			   "instead.\n",
 			   amount);
 	}
 	printf("A publisher does not send lost rows again: if this cluster has subscriptions, copy their tables again.\n");
 	if (self->config.k_min > 0)
-		printf("It will take writes without a standby; afterwards, SELECT haops.set_sync(%u, %u) forbids that again.\n",
+		printf("This member will accept writes without a standby. To require standbys again, run SELECT "
+			   "haops.set_sync(%u, %u) afterwards.\n",
 			   self->config.k_wanted, self->config.k_min);
 	if (self->config.paused && self->config.leader != self->id)
-		printf(
-			"Automatic failover is paused: if the server of %s still runs, cut off, it goes on acknowledging commits.\n"
-			"Make sure that it is stopped.\n",
-			ha_members_name(self, self->config.leader));
-	if (!ha_set_has(ha_config_wanted_voters(&self->config), self->id))
-		printf("This member has no vote: if %s is only cut off, it goes on acknowledging commits.\n"
-			   "Make sure that the voters are stopped, and do not start by themselves.\n",
+		printf("Automatic failover is paused: if %s is only cut off, it continues to acknowledge commits.\n"
+			   "Make sure that its server is stopped.\n",
 			   ha_members_name(self, self->config.leader));
-	printf("Whatever the others did since is lost, too. Afterwards this member votes alone; the others must be\n"
-		   "rewound or cloned%s.\n",
-		   ha_config_manual(&self->config) ? "" : ", and vote again when they follow it");
+	if (!ha_set_has(ha_config_wanted_voters(&self->config), self->id))
+		printf("This member has no vote: if %s is only cut off, it continues to acknowledge commits.\n"
+			   "Make sure that the voters are stopped, and do not start automatically.\n",
+			   ha_members_name(self, self->config.leader));
+	printf("Anything that other members committed after the last contact is also lost.\n"
+		   "Afterwards this member is the only voter. The others must be rewound or cloned%s.\n",
+		   ha_config_manual(&self->config) ? "" :
+											 ",\n"
+											 "and vote again when they follow this member");
 }
 
 static bool
@@ -127,20 +132,23 @@ check_heard(HaReach *reach, const HaStatus *self, HaSet *answered, HaStatus *fur
 
 		if (!answers && why.lasting)
 			return ha_fault(fault, "if this member was removed, join it again; otherwise stop the other member first",
-							"%s runs, and may have a leader: %.800s", member->name, why.text);
+							"%s is running, and may have a leader: %.800s", member->name, why.text);
 		if (!answers)
 			continue;
 		if (has_removed(&status, self))
 			return ha_fault(
 				fault,
 				member->flags & HA_MEMBER_DATA ?
-					"join it again with pg_haops join" :
-					"if that is so, join it again; if not, stop that witness or close its port, and try again",
-				"%s says that this member was removed from the cluster", member->name);
+					"add this member again with pg_haops join" :
+					"if this member was removed, join it again; otherwise stop that witness or close its port, and "
+					"try again",
+				"%s reports that this member was removed from the cluster", member->name);
 		*answered |= ha_status_answerers(&status);
 		if (status.leader != 0 && status.leader != self->id && status.timeout_left_us > 0)
-			return ha_fault(fault, "fix the connection between the two, or stop the leader if it must not lead",
-							"%s hears %s, the leader, which this machine cannot reach",
+			return ha_fault(fault,
+							"fix the connection from this machine to the leader, or stop the leader if it "
+							"must be replaced",
+							"%s receives heartbeats from the leader %s, which this machine cannot reach",
 							ha_members_name(&status, status.id), ha_members_name(&status, status.leader));
 		if (status.pg.state == HA_PG_STANDBY && ha_position_compare(status.position, furthest->position) > 0)
 			*furthest = status;
@@ -164,18 +172,18 @@ check_futile(HaReach *reach, const HaStatus *self, HaFault *fault)
 	HaSet answered = 0;
 	HaStatus status;
 
-	printf("A majority of the voters answers. Waiting for it to elect a leader ...\n");
+	printf("A majority of the voters answers. Waiting for them to elect a leader ...\n");
 	while (ha_clock_now().mono_us < until_us)
 	{
 		if (ha_contact_leader(&reach->contact, &status, NULL, until_us - ha_clock_now().mono_us, fault))
-			return ha_fault(fault, NULL, "%s was elected: nothing has to be forced",
+			return ha_fault(fault, NULL, "%s was elected: a forced failover is not needed",
 							ha_members_name(&status, status.id));
 		if (!check_heard(reach, self, &answered, &furthest, fault))
 			return false;
 		if (!ha_process_pause(AGAIN_US))
 			return ha_fault(fault, NULL, "interrupted");
 	}
-	printf("It elects nobody. What the others hold and this member lacks is lost.\n");
+	printf("No leader was elected. Commits that exist only on other members will be lost.\n");
 	return true;
 }
 
@@ -208,8 +216,9 @@ check_majority(HaReach *reach, const HaStatus *self, HaSet answered, HaFault *fa
 	if (!self->config.paused)
 		return check_futile(reach, self, fault);
 	if (may_lead_again(reach, self, answered))
-		return ha_fault(fault, "its log says what it waits for; if it can not lead any more, stop it",
-						"%s led when automatic failover was paused, and answers: it is to lead again",
+		return ha_fault(fault, "check that member's log for what it is waiting for; if it can no longer lead, stop it",
+						"%s was the leader when automatic failover was paused, and is running: it is expected to "
+						"become the leader again",
 						ha_members_name(self, leader));
 	return true;
 }
@@ -227,23 +236,23 @@ check_lost(HaReach *reach, const HaStatus *self, HaFault *fault)
 	HaStatus status;
 
 	if (ha_role_leads(self->role) && self->lease_left_us > 0)
-		return ha_fault(fault, "pg_haops status shows what it waits for", "%s leads already: nothing has to be forced",
-						ha_members_name(self, self->id));
+		return ha_fault(fault, "if writes are blocked, run pg_haops status for the reason",
+						"%s is already the leader: a forced failover is not needed", ha_members_name(self, self->id));
 	if (ha_status_opens(self))
 		return ha_contact_tell_opening(self, fault);
 	if (self->pg.blocks & HA_BLOCK_BEING_COPIED)
-		return ha_fault(fault, "run this command on a member whose server runs",
-						"this member is being rewound or cloned, and can't lead");
+		return ha_fault(fault, "run this command on a member whose server is running",
+						"this member is being rewound or cloned, and cannot become the leader");
 	if (self->pg.blocks & HA_BLOCK_BLANK_TABLESPACE)
 		return ha_fault(fault, "mount the correct volume, or run this command on another member",
-						"the volume of a tablespace of this member is blank or old");
+						"a tablespace volume of this member is empty or outdated");
 	if (self->role == HA_ROLE_REJOINING && self->leader == 0)
-		return ha_fault(fault, "if it is to lead with its old data, restart its server first",
-						"this member waits to be rewound or cloned");
+		return ha_fault(fault, "to make this member the leader with its old data, restart its server first",
+						"this member is waiting to be rewound or cloned");
 	printf("Looking for a leader ...\n");
 	if (!ha_role_leads(self->role) && ha_contact_leader(&reach->contact, &status, NULL, silence_us, fault))
 		return ha_fault(fault, "to change the leader, use pg_haops switchover",
-						"%s is the leader: nothing has to be forced", ha_members_name(&status, status.id));
+						"%s is the leader: a forced failover is not needed", ha_members_name(&status, status.id));
 	if (ha_process_interrupted())
 		return false;
 	if (!check_heard(reach, self, &answered, &furthest, fault))
@@ -253,9 +262,9 @@ check_lost(HaReach *reach, const HaStatus *self, HaFault *fault)
 		!check_majority(reach, self, answered, fault))
 		return false;
 	return furthest.id == self->id ||
-		ha_fault(fault, "run this command there; or stop that member, if its commits are to be given up",
+		ha_fault(fault, "run this command on that member; or, to discard its additional commits, stop that member",
 				 "%s%s holds more WAL than this member",
-				 self->pg.blocks & HA_BLOCK_DATA_OLDER ? "the data of this member is older than it was, and " : "",
+				 self->pg.blocks & HA_BLOCK_DATA_OLDER ? "this member's data is older than it was before, and " : "",
 				 ha_members_name(self, furthest.id));
 }
 
@@ -267,11 +276,11 @@ confirm(const char *cluster, HaFault *fault)
 	if (given.accept != NULL)
 		snprintf(typed, sizeof(typed), "%s", given.accept);
 	else if (!isatty(STDIN_FILENO))
-		return ha_fault(fault, "give --yes-i-accept-loss with the cluster's name",
-						"the confirmation cannot be read: standard input is not a terminal");
+		return ha_fault(fault, "specify --yes-i-accept-loss with the cluster's name",
+						"cannot ask for confirmation: standard input is not a terminal");
 	else
 	{
-		printf("Type the cluster's name to go on: ");
+		printf("Type the cluster's name to continue: ");
 		fflush(stdout);
 		if (fgets(typed, sizeof(typed), stdin) == NULL)
 			typed[0] = '\0';
@@ -279,8 +288,8 @@ confirm(const char *cluster, HaFault *fault)
 	}
 	if (strcmp(typed, cluster) == 0)
 		return true;
-	return ha_fault(fault, "the name is the value of cluster_name or, if that is empty, this member's name",
-					"that is not the name of this cluster: nothing was changed");
+	return ha_fault(fault, "enter the value of cluster_name or, if that is empty, this member's name",
+					"the confirmation does not match the name of this cluster: nothing was changed");
 }
 
 static bool
@@ -295,14 +304,16 @@ await_lead(HaReach *reach, const HaMember *self, HaFault *fault)
 			status.role == HA_ROLE_LEADER)
 		{
 			printf("%s leads, in term %" PRIu64 "\n", self->name, status.term);
-			printf("Until the other members have rejoined, do not start them while this one is down or cut off: they\n"
-				   "could elect a leader among themselves, and what it commits is lost when this member comes back.\n");
+			printf("Until the other members have rejoined, do not start them while this member is down or cut "
+				   "off:\n"
+				   "they could elect another leader, whose commits are lost when this member returns.\n");
 			return true;
 		}
 		if (!ha_process_pause(AGAIN_US))
 			break;
 	}
-	return ha_fault(fault, "the server's log and pg_haops status say more", "it does not lead yet");
+	return ha_fault(fault, "check the server log, and run pg_haops status",
+					"this member has not become the leader yet");
 }
 
 /* Why, as far as the member's status tells, and what to do about it. */
@@ -314,20 +325,22 @@ refused(HaReach *reach, const HaMember *self, HaAnswer answer, HaFault *fault)
 	char hint[128];
 
 	if (answer != HA_ANSWER_NOT_READY || !ha_contact_member(&reach->contact, self, &now, HA_CONTACT_ONE_US, fault))
-		return ha_fault(fault, "the server's log and pg_haops status say more", "the member refuses: %s",
+		return ha_fault(fault, "check the server log, and run pg_haops status", "the member refused the failover: %s",
 						ha_answer_text(answer));
 	if (now.leader != 0)
-		return ha_fault(fault, "pg_haops status shows the members", "the member refuses: it hears %s, who leads",
+		return ha_fault(fault, "run pg_haops status to see the members",
+						"the member refused the failover: it receives heartbeats from the leader %s",
 						ha_members_name(&now, now.leader));
 	if (now.pg.state != HA_PG_STANDBY)
 		return ha_fault(fault, "check the server log, and try again when the server is a standby",
-						"the member refuses: its PostgreSQL is no standby that can be read");
+						"the member refused the failover: its PostgreSQL is not running as a readable standby");
 	/* As much when it is over by now. */
 	bound_us = now.lockout_left_us > now.timeout_left_us ? now.lockout_left_us : now.timeout_left_us;
 	snprintf(hint, sizeof(hint), "wait for the election timeout (%" PRId64 " s) and try again",
 			 bound_us / (1000 * HA_US_PER_MS) + 1);
 	return ha_fault(fault, hint,
-					"the member refuses: it heard a leader or was started less than an election timeout ago");
+					"the member refused the failover: it received a heartbeat or was started less than an election "
+					"timeout ago");
 }
 
 static bool
@@ -353,7 +366,7 @@ ask_leader(HaReach *reach, const HaMember *self, HaAnswer *answer, HaFault *faul
 
 	if (!ask(reach, self, answer, fault))
 		return false;
-	printf("Its server restarts as a standby first ...\n");
+	printf("Restarting this member's server as a standby first ...\n");
 	while (*answer == HA_ANSWER_NOT_READY && ha_clock_now().mono_us < until_us && ha_process_pause(AGAIN_US))
 	{
 		if (ha_contact_member(&reach->contact, self, &now, HA_CONTACT_ONE_US, fault) && !ha_role_leads(now.role) &&
@@ -375,11 +388,12 @@ force(HaReach *reach, HaFault *fault)
 	if (!ha_pgdata_setting(reach->local.programs, reach->local.config, "cluster_name", cluster, fault))
 		return false;
 	if (self == NULL)
-		return ha_fault(fault, "join it again with pg_haops join", "this member is not in its own configuration");
+		return ha_fault(fault, "add this member again with pg_haops join",
+						"this member is not in its own configuration");
 	if (cluster[0] == '\0')
 		snprintf(cluster, sizeof(cluster), "%s", self->name);
 	if (!ha_contact_member(&reach->contact, self, &status, HA_CONTACT_ONE_US, fault))
-		return ha_fault_prefix(fault, "the server on this machine must run: ");
+		return ha_fault_prefix(fault, "the server on this machine must be running: ");
 	if (!check_lost(reach, &status, fault))
 		return false;
 	show_loss(&status);
@@ -403,7 +417,9 @@ ha_cmd_failover(int argc, char **argv)
 		return code;
 	if (!given.force)
 		return ha_command_misuse(
-			&command, "pg_haops switchover hands over safely; a failover by hand may lose commits, and needs --force");
+			&command,
+			"a manual failover can lose commits, and requires --force; to change the leader safely, use "
+			"pg_haops switchover");
 	if (!ha_reach_open(&given.reach, &command, &code))
 		return code;
 	/* The programs, for the cluster's name. */

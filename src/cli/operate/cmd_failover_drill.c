@@ -126,7 +126,7 @@ leader_target(void)
 
 	if (ha_contact_leader(&given.reach.contact, &now, NULL, given.reach.limit_us, &target.fault) &&
 		!log_in(ha_config_member(&now.config, now.id), target.conninfo))
-		return (HaPgTarget){.fault.text = "OpenSSL fails"};
+		return (HaPgTarget){.fault.text = "could not build the connection string for the drill"};
 	return target;
 }
 
@@ -145,7 +145,7 @@ record(const char *verdict, const char *reason, int64_t lost, HaFault *fault)
 	if (ha_pgconn_value(leader_target(), sql, NULL, 0, fault))
 		return true;
 	return ha_fault_has_sqlstate(fault, HA_SQLSTATE_OBJECT_IN_USE) &&
-		ha_fault(fault, "try again in ten seconds", "another drill is under way, or was a moment ago");
+		ha_fault(fault, "try again in ten seconds", "another drill is in progress, or ended a few seconds ago");
 }
 
 /* ---- The clients ---- */
@@ -204,7 +204,7 @@ begin_clients(HaFault *fault)
 	for (uint32_t i = 0; i < config->member_count; i++)
 	{
 		if ((config->member[i].flags & HA_MEMBER_DATA) && !log_in(&config->member[i], drill.client[i].conninfo))
-			return ha_fault(fault, NULL, "OpenSSL fails");
+			return ha_fault(fault, NULL, "could not build the connection string for the drill");
 	}
 	while (serve_clients() && ha_clock_now().mono_us < until_us)
 	{
@@ -215,10 +215,10 @@ begin_clients(HaFault *fault)
 			return true;
 	}
 	if (silent < 0)
-		return ha_fault(fault, NULL, "the leader does not take the drill's commits");
-	return ha_fault(fault, NULL, "the drill's client gets no answer from %s: %s", config->member[silent].name,
+		return ha_fault(fault, NULL, "the drill's clients could not commit on the leader");
+	return ha_fault(fault, NULL, "the drill's client got no answer from %s: %s", config->member[silent].name,
 					drill.client[silent].watch.fault.text[0] != '\0' ? drill.client[silent].watch.fault.text :
-																	   "it is silent");
+																	   "timed out");
 }
 
 /* ---- The drill ---- */
@@ -234,9 +234,10 @@ is_ready(HaStatus *leader, HaFault *fault)
 		return false;
 	verdict = ha_verdict(leader, (HaVerdictFacts){0});
 	if (ha_config_manual(&leader->config))
-		return ha_fault(fault, "try pg_haops switchover", "failover is manual in this cluster: nobody would take over");
+		return ha_fault(fault, "use pg_haops switchover instead",
+						"failover is manual in this cluster: no member would take over");
 	if (verdict.code != HA_VERDICT_WELL)
-		return ha_fault(fault, "pg_haops status says why", "the cluster is not ready for a failover (%s)",
+		return ha_fault(fault, "run pg_haops status for the reason", "the cluster is not ready for a failover (%s)",
 						ha_verdict_word(verdict.code));
 	for (uint32_t i = 0; i < leader->config.member_count; i++)
 	{
@@ -245,10 +246,11 @@ is_ready(HaStatus *leader, HaFault *fault)
 			return ha_fault_prefix(fault, "%s does not answer: ", leader->config.member[i].name);
 	}
 	if (!ha_config_may_lead(&leader->config, leader->id))
-		return ha_fault(fault, "run pg_haops switchover first", "the leader has priority 0, and could not lead again");
+		return ha_fault(fault, "run pg_haops switchover first",
+						"the leader has priority 0, so it could not become the leader again after the drill");
 	return drill.kind == HA_REQUEST_TRANSFER || verdict.lossless || given.accept_loss ||
 		ha_fault(fault, "run pg_haops sync 1 first, or use --accept-loss",
-				 "commits are asynchronous: this fault can lose the last ones of your applications");
+				 "commits are asynchronous: this fault can lose your applications' latest commits");
 }
 
 static bool
@@ -274,13 +276,13 @@ may_begin(HaFault *fault)
 							   "', current_setting('pg_haops.database'), 'CONNECT')"),
 						answer, sizeof(answer), fault) &&
 		(answer[0] == 't' ||
-		 ha_fault(fault, "GRANT CONNECT on that database TO " HA_LOGIN_BACKUP,
-				  "the drill's clients may not connect to the database %s", drill.database)) &&
+		 ha_fault(fault, "run GRANT CONNECT ON DATABASE ... TO " HA_LOGIN_BACKUP,
+				  "the drill's clients are not allowed to connect to database %s", drill.database)) &&
 		ha_pgconn_value(leader_target(), HA_SQL("SELECT 1 FROM pg_extension WHERE extname = 'pg_haops'"), answer,
 						sizeof(answer), fault) &&
 		(answer[0] != '\0' ||
-		 ha_fault(fault, "run CREATE EXTENSION pg_haops there", "the database %s has no table for drills",
-				  drill.database));
+		 ha_fault(fault, "run CREATE EXTENSION pg_haops in that database",
+				  "database %s lacks the extension, which a drill requires", drill.database));
 }
 
 static bool
@@ -293,10 +295,11 @@ break_leader(HaFault *fault)
 	if (!is_ready(&now, fault))
 		return false;
 	if (now.term != drill.before.term || ha_version_compare(now.config.version, drill.before.config.version) != 0)
-		return ha_fault(fault, "run this again", "the cluster has changed meanwhile");
+		return ha_fault(fault, "run this command again",
+						"the cluster's term or configuration changed while the drill was starting");
 	if (drill.kind == HA_REQUEST_TRANSFER)
 		request.member.id = ha_readiness_successor(&now);
-	ha_command_say("%s of %s, which leads", given.fault, name_of(drill.before.id));
+	ha_command_say("starting the drill: %s of the leader %s", given.fault, name_of(drill.before.id));
 	drill.outage_us = 0;
 	drill.commits = 0; /* no client was served meanwhile */
 	return ha_contact_request(&given.reach.contact, drill.before.term, &request, &reply, given.reach.limit_us, fault);
@@ -317,10 +320,10 @@ await_recovery(HaFault *fault)
 		now_us = ha_clock_now().mono_us;
 		drill.stalled |= now_us - last_us > STALL_US && (drill.heir == 0 || drill.heir_us > last_us);
 		if (drill.heir == 0 && drill.kind != HA_REQUEST_TRANSFER && drill.old_asked_us > over_us)
-			return ha_fault(fault, "pg_haops events says what has happened",
-							"no other member has taken over: %s leads on", name_of(drill.before.id));
+			return ha_fault(fault, "run pg_haops events to see what happened",
+							"no other member took over: %s is still the leader", name_of(drill.before.id));
 		if (drill.heir == 0 && now_us - began_us > TAKEOVER_US + 4 * HA_US_PER_MS * drill.before.election_timeout_ms)
-			return ha_fault(fault, "pg_haops events says what has happened", "no other member has taken over");
+			return ha_fault(fault, "run pg_haops events to see what happened", "no other member took over");
 		if (drill.heir == 0 || now_us < look_us)
 			continue;
 		if (ha_contact_member(&given.reach.contact, ha_config_member(&drill.before.config, drill.heir), &now, LOOK_US,
@@ -328,21 +331,21 @@ await_recovery(HaFault *fault)
 			ha_verdict(&now, (HaVerdictFacts){0}).code == HA_VERDICT_WELL)
 			return true;
 		if (now_us - drill.heir_us > given.wait_s * HA_SECOND_US)
-			return ha_fault(fault, "pg_haops status says why", "%s has taken over, but not all members are well again",
-							name_of(drill.heir));
+			return ha_fault(fault, "run pg_haops status for the reason",
+							"%s took over, but not all members became healthy in time", name_of(drill.heir));
 		look_us = ha_clock_now().mono_us + LOOK_US;
 	}
-	return ha_fault(fault, "the cluster goes on by itself: see pg_haops status", "interrupted");
+	return ha_fault(fault, "run pg_haops status; the cluster recovers without this command", "interrupted");
 }
 
 static bool
 judge(int64_t lost, HaFault *fault)
 {
 	if (drill.two_leaders)
-		return ha_fault(fault, "please report this", "two members have acknowledged commits at the same time");
+		return ha_fault(fault, "report this as a bug in pg_haops", "two members acknowledged commits at the same time");
 	return lost == 0 ||
 		(drill.kind != HA_REQUEST_TRANSFER && !ha_verdict(&drill.before, (HaVerdictFacts){0}).lossless) ||
-		ha_fault(fault, "please report this", "%" PRId64 " acknowledged commits were lost", lost);
+		ha_fault(fault, "report this as a bug in pg_haops", "%" PRId64 " acknowledged commits were lost", lost);
 }
 
 /* That restarts the member which has led meanwhile. */
@@ -351,14 +354,16 @@ give_back(HaFault *fault)
 {
 	static HaStatus now;
 	HaUs until_us = ha_clock_now().mono_us + given.wait_s * HA_SECOND_US;
+	HaFault why = {.text = ""};
 
-	if (!ha_switchover_to(&given.reach, name_of(drill.before.id), fault))
-		return ha_fault_prefix(fault, "the lead could not be given back: ");
+	if (!ha_switchover_to(&given.reach, name_of(drill.before.id), &why))
+		return ha_fault(fault, why.hint, "could not switch back: %s", why.text);
 	while (!ha_contact_leader(&given.reach.contact, &now, NULL, given.reach.limit_us, fault) ||
 		   ha_verdict(&now, (HaVerdictFacts){0}).code != HA_VERDICT_WELL)
 	{
 		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(REFUSED_US))
-			return ha_fault(fault, "pg_haops status says why", "the lead is back, but not all members are well again");
+			return ha_fault(fault, "run pg_haops status for the reason",
+							"the old leader is the leader again, but not all members became healthy in time");
 	}
 	return true;
 }
@@ -377,16 +382,18 @@ finish(bool recovered, HaFault *fault)
 		passed = give_back(fault);
 	if (ha_process_interrupted() || (passed && drill.stalled))
 	{
-		ha_fault(fault, "pg_haops status says who leads",
-				 ha_process_interrupted() ? "interrupted" : "this program stood still, so the outage is not known");
+		ha_fault(fault, "run pg_haops status to see the current leader",
+				 ha_process_interrupted() ? "interrupted" :
+											"could not measure the outage, because this program stalled during the "
+											"drill");
 		return ha_command_fail(&command, fault);
 	}
 	if (!record(passed ? "passed" : "failed", passed ? "" : fault->text, lost, &later))
 	{
-		ha_fault_prefix(&later, "the result is not in haops.drills: ");
+		ha_fault_prefix(&later, "could not save the result in haops.drills: ");
 		ha_command_warn(&later);
 	}
-	printf("the drill has %s\n", passed ? "passed" : "FAILED");
+	printf("the drill %s\n", passed ? "passed" : "FAILED");
 	if (!passed)
 		(void) ha_command_fail(&command, fault);
 	return passed ? HA_EXIT_OK : HA_EXIT_UNHEALTHY;
@@ -408,7 +415,7 @@ run(void)
 		return ha_command_fail(&command, &fault);
 	ha_switchover_await_voices(&given.reach, &drill.before.config);
 	drill.name = ha_moment_id(ha_clock_wall_us());
-	begun = record("not_tried", "it has not come to its end", 0, &fault) && begin_clients(&fault) &&
+	begun = record("not_tried", "the drill has not finished", 0, &fault) && begin_clients(&fault) &&
 		break_leader(&fault);
 	recovered = begun && await_recovery(&fault);
 	for (int i = 0; i < HA_MEMBERS_MAX; i++)
@@ -427,7 +434,7 @@ ha_cmd_failover_drill(int argc, char **argv)
 	for (int i = 0; faults[i].name != NULL && given.fault != NULL; i++)
 		drill.kind = strcmp(faults[i].name, given.fault) == 0 ? faults[i].kind : drill.kind;
 	if (drill.kind == 0)
-		return ha_command_misuse(&command, "--fault is switchover, kill, freeze or partition");
+		return ha_command_misuse(&command, "--fault must be switchover, kill, freeze or partition");
 	if (!ha_reach_open(&given.reach, &command, &code))
 		return code;
 	setvbuf(stdout, NULL, _IOLBF, 0);

@@ -57,7 +57,7 @@ static const HaOption reinit_options[] = {HA_REACH_OPTIONS(reach),
 static const HaCommand restart_command = {"restart",
 										  "--rolling | --member NAME [OPTION]...",
 										  "Restarts the standbys one at a time, then the leader by a switchover.\n"
-										  "Refuses if the cluster cannot spare a member.",
+										  "Refuses if writes would stop while a member is down.",
 										  restart_options,
 										  false,
 										  0};
@@ -65,7 +65,7 @@ static const HaCommand restart_command = {"restart",
 static const HaCommand reinit_command = {"reinit",
 										 "MEMBER [OPTION]...",
 										 "Replaces the data of a running standby with a new copy of the member tagged\n"
-										 "clone-from, or else of the leader.",
+										 "clone-from, or of the leader if no member has that tag.",
 										 reinit_options,
 										 false,
 										 1};
@@ -123,19 +123,20 @@ await_well(const HaMember *member, HaUs limit_us, HaFault *fault)
 		if (is_settled(member, &checkpointed))
 			return true;
 		if (!ha_process_pause(AGAIN_US))
-			return ha_fault(fault, "pg_haops status shows the progress", "interrupted");
+			return ha_fault(fault, "run pg_haops status to see the progress", "interrupted");
 		if (leader.config.paused)
 			return ha_fault(fault, "run pg_haops resume first; or restart the servers yourself, standbys first",
-							"automatic failover is paused, so no %smember is stopped",
+							"automatic failover is paused, so no %smember will be stopped",
 							member != NULL ? "further " : "");
 		if (ha_clock_now().mono_us >= until_us)
 			return ha_fault(fault,
 							chosen != 0 ?
 								"fix what pg_haops status reports, or restart the servers yourself; then run this "
-								"again" :
+								"command again" :
 								"fix what pg_haops status reports; or use --member; or pause, restart the servers "
 								"yourself, and resume",
-							"the cluster is not ready, so no %smember is stopped", member != NULL ? "further " : "");
+							"the cluster is not ready, so no %smember will be stopped",
+							member != NULL ? "further " : "");
 	}
 	return false;
 }
@@ -149,7 +150,7 @@ tell_waiting(const HaMember *member, HaUs began_us)
 	if (now_us - (told_us > began_us ? told_us : began_us) < TELL_EVERY_US)
 		return;
 	told_us = now_us;
-	ha_command_say("%s is not back after %s: %s; pg_haops status and its log say more", member->name,
+	ha_command_say("%s is not back after %s (state: %s); check its log, and pg_haops status", member->name,
 				   ha_moment_length(now_us - began_us).text,
 				   ha_state_name(ha_members_row(&leader, member).state, HA_LANGUAGE_EN));
 }
@@ -180,18 +181,21 @@ await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
 		HaUs now_us = ha_clock_now().mono_us;
 
 		if (leader.id == member->id && leader.role == HA_ROLE_LEADER)
-			return ha_fault(fault, "pg_haops events says why", "%s was elected meanwhile%s", member->name,
+			return ha_fault(fault, "run pg_haops events for the reason",
+							"%s was elected leader during this operation%s", member->name,
 							cloned ? ", with its old data" : "");
 		if (leader.role == HA_ROLE_LEADER && ha_config_member(&leader.config, member->id) == NULL)
-			return ha_fault(fault, NULL, "%s was removed from the cluster meanwhile", member->name);
+			return ha_fault(fault, NULL, "%s was removed from the cluster during this operation", member->name);
 		tell_waiting(member, began_us);
 		heard_us = ha_members_row(&leader, member).state != HA_STATE_SILENT ? now_us : heard_us;
 		if (!ha_process_pause(AGAIN_US))
-			return ha_fault(fault, NULL, "interrupted; %s goes on by itself", member->name);
+			return ha_fault(fault, NULL, "interrupted; %s continues to restart or clone without this command",
+							member->name);
 		if (now_us - began_us >= wait_s * HA_SECOND_US || (cloned && now_us - heard_us >= SILENT_US))
-			return ha_fault(
-				fault, "its log says why; if a setting of the cluster is the cause, see docs/reference/settings.md",
-				"%s is not back yet; no further member is stopped", member->name);
+			return ha_fault(fault,
+							"check that member's log; if a setting of the cluster is the cause, see "
+							"docs/reference/settings.md",
+							"%s is not back yet; no further member will be stopped", member->name);
 	}
 	return true;
 }
@@ -221,30 +225,33 @@ cycle(const HaMember *member, HaRequestKind kind, HaFault *fault)
 		return false;
 	if (kind == HA_REQUEST_RESTART && ha_status_summary(&leader, member->id) != NULL &&
 		(ha_status_summary(&leader, member->id)->blocks & HA_BLOCK_PAUSED_REPLAY) != 0)
-		return ha_fault(fault, "if the pause is no longer needed, run SELECT pg_wal_replay_resume() there",
-						"replay is paused on %s, and a restart would end that", member->name);
+		return ha_fault(fault, "if the pause is no longer needed, run SELECT pg_wal_replay_resume() on that member",
+						"replay is paused on %s, and a restart would resume it", member->name);
 	began_lsn = leader.pg.flush_lsn;
 	op = ha_contact_open(&reach.contact, &place, reach.limit_us, fault);
 	ok = op != NULL && ha_operator_status(op, &own, reach.limit_us, fault) &&
 		ha_operator_request(op, &request, &reply, reach.limit_us, fault);
 	ha_operator_close(op);
 	if (!ok && kind == HA_REQUEST_CLONE)
-		snprintf(fault->hint, sizeof(fault->hint), "if it does not start, run pg_haops rejoin --clone there");
+		snprintf(fault->hint, sizeof(fault->hint),
+				 "if its server does not start, run pg_haops rejoin --clone on that member");
 	if (!ok)
-		return ha_fault_prefix(fault, "%s must run for this: ", member->name);
+		return ha_fault_prefix(fault, "the request to %s failed; its server must be running: ", member->name);
 	if (reply.answer != HA_ANSWER_DONE)
-		return ha_fault(fault, "pg_haops status says more", "%s refuses: %s", member->name,
-						reply.answer == HA_ANSWER_MISCONFIGURED ? "with its configuration it would not start again" :
-							reply.answer == HA_ANSWER_BUSY		? "it is restarting" :
-							reply.answer == HA_ANSWER_DENIED	? "a witness's key may only look" :
-																  "it is not a standby that knows its leader");
-	ha_command_say(kind == HA_REQUEST_CLONE		  ? "%s is copied anew" :
-					   kind == HA_REQUEST_RESTART ? "%s restarts" :
-													"%s restarts without clients, to have a lower limit",
+		return ha_fault(fault, "run pg_haops status for details", "%s refused the request: %s", member->name,
+						reply.answer == HA_ANSWER_MISCONFIGURED ?
+							"its server would not start again with its current configuration" :
+							reply.answer == HA_ANSWER_BUSY	 ? "it is already restarting" :
+							reply.answer == HA_ANSWER_DENIED ? "a witness key allows only read-only requests" :
+															   "it is not a standby, or has no leader");
+	ha_command_say(kind == HA_REQUEST_CLONE		  ? "cloning %s" :
+					   kind == HA_REQUEST_RESTART ? "restarting %s" :
+													"restarting %s with client connections disabled, to apply a "
+													"lower limit",
 				   member->name);
 	if (!await_back(member, own.run, kind == HA_REQUEST_CLONE, fault))
 		return kind == HA_REQUEST_RESTART_CLOSED && leader.id != member->id &&
-			ha_fault_prefix(fault, "if %s runs, it lets no client in for a minute: ", member->name);
+			ha_fault_prefix(fault, "if %s is running, it refuses client connections for a minute: ", member->name);
 	if (kind == HA_REQUEST_CLONE && !ha_clone_source_came(&reach.contact, member, began_lsn, fault))
 		return false;
 	printf("%s is back after %s\n", member->name, ha_moment_length(ha_clock_now().mono_us - began_us).text);
@@ -280,7 +287,9 @@ is_due(const HaMember *member)
 		return names[0] != '\0';
 	if (!ha_members_row(&leader, member).delayed)
 		return true;
-	ha_command_say("%s is delayed and can't be asked, so it is left out: restart it by --member", member->name);
+	ha_command_say("skipping delayed standby %s, because its pending settings could not be read; restart it with "
+				   "--member",
+				   member->name);
 	return false;
 }
 
@@ -300,19 +309,19 @@ hand_over(const HaConfig *config, HaFault *fault)
 		return false;
 	heir = ha_config_member(config, ha_readiness_successor(&leader));
 	if (heir == NULL)
-		return ha_fault(fault, "restart its server yourself", "nobody can take over from %s", old->name);
+		return ha_fault(fault, "restart the leader's server yourself", "no member can take over from %s", old->name);
 	for (const HaSummary *other = leader.summary; other < leader.summary + leader.summary_count; other++)
 		serving &= other->blocks & HA_BLOCKS_SYNC ? ~ha_set_of(other->id) : serving;
 	if (ha_set_count(serving) - 2 < (int) config->k_min)
 		return ha_fault(fault, "lower --at-least of pg_haops sync temporarily",
-						"without %s there are too few synchronous standbys, and no writes", old->name);
+						"writes would stop without %s: too few synchronous standbys would remain", old->name);
 	closed = raised(heir)[0] != '\0';
 	if (closed &&
 		ha_pgconn_value(ha_member_target(&reach.contact.key, old), HA_SQL("SELECT min(gid) FROM pg_prepared_xacts"),
 						gid, sizeof(gid), &ignored) &&
 		gid[0] != '\0')
-		return ha_fault(fault, "run this again when that transaction has ended",
-						"a lower limit may have no room for prepared transaction \"%s\"", gid);
+		return ha_fault(fault, "commit or roll back that transaction, then run this command again",
+						"the lowered limit may be too small for prepared transaction \"%s\"", gid);
 	/* Its start replays the WAL since the last checkpoint, which may have needed the higher limit. */
 	if (closed &&
 		!(ha_bring_checkpoint(&reach.contact.key, old, wait_s * HA_SECOND_US, fault) &&
@@ -321,9 +330,11 @@ hand_over(const HaConfig *config, HaFault *fault)
 	if (closed && (!cycle(heir, HA_REQUEST_RESTART_CLOSED, fault) || !await_well(heir, 3 * reach.limit_us, fault)))
 		return false;
 	if (leader.id != old->id)
-		return ha_fault(fault, "run this again", "the leadership has changed meanwhile");
+		return ha_fault(fault, "run this command again", "the leader changed during the rolling restart");
 	if (raised(heir)[0] != '\0')
-		return ha_fault(fault, "a logical slot forbids it; else see its log, and try again after a CHECKPOINT",
+		return ha_fault(fault,
+						"keep the higher value if that member has a logical slot; otherwise check its log, "
+						"run CHECKPOINT, and try again",
 						"%s did not start with a lower %s", heir->name, raised(heir));
 	if (ha_switchover_to(&reach, heir->name, fault))
 		return await_well(old, wait_s * HA_SECOND_US, fault);
@@ -368,18 +379,18 @@ roll(HaFault *fault)
 	if (due &&
 		!(ha_reach_would_start(&reach, ha_config_member(&config, first), fault) &&
 		  ha_switchover_check_archive(&reach, &leader, fault)))
-		return ha_fault_prefix(fault, "no member is stopped: ");
+		return ha_fault_prefix(fault, "no member was stopped: ");
 	if (due &&
 		ha_pgconn_value(ha_member_target(&reach.contact.key, ha_config_member(&config, first)),
 						HA_SQL(HA_UNLOGGED_DATABASES_SQL), names, sizeof(names), &ignored) &&
 		names[0] != '\0')
-		ha_command_say("warning: the leader will change, and " HA_UNLOGGED_WARNING);
+		ha_command_say("warning: the leader will change; " HA_UNLOGGED_WARNING);
 	if (only_check)
 		return true;
 	if (!restart_standbys(&config, false, &count, fault))
 		return false;
 	if (leader.id != first)
-		return ha_fault(fault, "run this again", "the leadership has changed meanwhile");
+		return ha_fault(fault, "run this command again", "the leader changed during the rolling restart");
 	if (due && (!hand_over(&config, fault) || !restart_standbys(&config, true, &count, fault)))
 		return false;
 	if (chosen != 0)
@@ -388,18 +399,18 @@ roll(HaFault *fault)
 	{
 		if (raised(&config.member[i])[0] != '\0')
 			return ha_fault(fault,
-							"pg_haops config diff shows whether the leader has the lower value, too; a value on a "
-							"server's command line overrides any file",
+							"run pg_haops config diff to check that the leader also has the lower value; a value "
+							"on a server's command line overrides any file",
 							"%s still runs with a higher %s than is configured", config.member[i].name,
 							raised(&config.member[i]));
 		if ((config.member[i].flags & HA_MEMBER_DATA) != 0 &&
 			ha_pgconn_value(ha_member_target(&reach.contact.key, &config.member[i]), HA_SQL(HA_BRING_PENDING_SQL),
 							names, sizeof(names), &ignored) &&
 			names[0] != '\0')
-			return ha_fault(fault, "pg_haops config diff shows what overrides it",
-							"%s has restarted, and %s still waits", config.member[i].name, names);
+			return ha_fault(fault, "run pg_haops config diff to see what overrides the setting",
+							"%s has restarted, but still needs a restart for %s", config.member[i].name, names);
 	}
-	printf(due || count > 0 ? "done; %s leads\n" : "no setting waits for a restart\n",
+	printf(due || count > 0 ? "done; %s leads\n" : "no setting is pending a restart\n",
 		   ha_members_name(&leader, leader.id));
 	return true;
 }
@@ -428,7 +439,7 @@ one(const char *name, HaRequestKind kind, HaFault *fault)
 		(named = ha_reach_named(&leader.config, name, fault)) == NULL)
 		return false;
 	member = *named;
-	return is_due(&member) ? cycle(&member, kind, fault) : puts("no setting waits for a restart") >= 0;
+	return is_due(&member) ? cycle(&member, kind, fault) : puts("no setting is pending a restart") >= 0;
 }
 
 static int
@@ -454,7 +465,7 @@ ha_cmd_restart(int argc, char **argv)
 	if (!ha_command_read(&restart_command, argc, argv, &operand, &code))
 		return code;
 	if (rolling == (only != NULL))
-		return ha_command_misuse(&restart_command, "say --rolling, or --member NAME");
+		return ha_command_misuse(&restart_command, "specify either --rolling or --member NAME");
 	return run(&restart_command, only, HA_REQUEST_RESTART);
 }
 

@@ -42,11 +42,10 @@ static const HaCommand priority_command =
 
 static const HaCommand tag_command = {"tag",
 									  "MEMBER never-synchronous|clone-from|none [OPTION]...",
-									  "never-synchronous: commits do not wait for this standby, unless pg_haops "
-									  "sync\n"
-									  "--at-least would otherwise stop writes. clone-from: join and reinit copy "
-									  "this\n"
-									  "standby instead of the leader. none: removes both tags.",
+									  "never-synchronous: commits do not wait for this standby, unless pg_haops sync\n"
+									  "--at-least would otherwise stop writes.\n"
+									  "clone-from: join and reinit copy this standby instead of the leader.\n"
+									  "none: removes both tags.",
 									  priority_options,
 									  false,
 									  2};
@@ -63,9 +62,10 @@ await_rule(const HaRequest *request, HaStatus *status, HaFault *fault)
 			return true;
 		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
 			return ha_fault(fault,
-							"until then, writes may wait and a failover uses the old rule; lower the numbers to end "
-							"the wait",
-							"the new rule is stored, but not in force yet: too few members hold the present WAL");
+							"wait for the standbys to catch up, or lower the numbers; until then, writes may wait "
+							"and a failover uses the old rule",
+							"the new synchronous rule is stored, but not in effect yet: too few members have the "
+							"current WAL");
 	}
 	return false;
 }
@@ -86,13 +86,15 @@ has_enough(long wanted, HaStatus *status, HaFault *fault)
 			(!(member->flags & HA_MEMBER_NO_VOTE) || ha_config_manual(&status->config)) &&
 			!ha_members_row(status, member).delayed;
 	if (least > standbys)
-		return ha_fault(fault, "the leader does not count, nor does a delayed standby, or one without a vote",
+		return ha_fault(fault,
+						"lower --at-least, or add a standby; delayed standbys do not count, nor do standbys "
+						"without a vote unless failover is manual",
 						"there are fewer than %ld standbys: all writes would stop", least);
 	tagged = ha_config_never_sync(&status->config);
 	return tagged == 0 || least > 0 ||
 		ha_set_count(ha_config_data(&status->config) & ~tagged & ~ha_set_of(status->id)) > 0 ||
-		ha_fault(fault, "pg_haops tag NAME none takes the tag away",
-				 "all standbys are never-synchronous: none could take over");
+		ha_fault(fault, "remove the tag from a standby with pg_haops tag NAME none",
+				 "all standbys have the tag never-synchronous: no standby could take over");
 }
 
 int
@@ -112,7 +114,7 @@ ha_cmd_sync(int argc, char **argv)
 	if (!ha_command_number(&sync_command, "K", argv[operand], 0, HA_MEMBERS_MAX - 1, &wanted))
 		return HA_EXIT_USAGE;
 	if (least > wanted)
-		return ha_command_misuse(&sync_command, "--at-least is more than K");
+		return ha_command_misuse(&sync_command, "--at-least cannot be greater than K");
 	if (!ha_reach_open(&reach, &sync_command, &code))
 		return code;
 	request.k_wanted = (uint32_t) wanted;
@@ -124,13 +126,13 @@ ha_cmd_sync(int argc, char **argv)
 	if (!ok)
 		return ha_command_fail(&sync_command, &fault);
 	if (wanted == 0)
-		printf("commits wait for no standby\n");
+		printf("commits do not wait for a standby\n");
 	else if (least == 0)
-		printf("commits wait for %ld of the standbys, or for as many as there are\n", wanted);
+		printf("commits wait for %ld of the standbys, or for all available standbys if there are fewer\n", wanted);
 	else
-		printf("commits wait for %ld of the standbys; with fewer than %ld no writes are taken\n", wanted, least);
+		printf("commits wait for %ld of the standbys; writes stop if fewer than %ld are available\n", wanted, least);
 	if (wanted > least && ha_config_never_sync(&status.config) != 0)
-		printf("those with the tag never-synchronous are not counted\n");
+		printf("standbys with the tag never-synchronous are not counted\n");
 	return HA_EXIT_OK;
 }
 
@@ -189,18 +191,18 @@ set_tag(const char *name, uint32_t tags, HaFault *fault)
 		(member = ha_reach_named(config, name, fault)) == NULL)
 		return false;
 	if ((member->flags & HA_MEMBER_DATA) == 0)
-		return ha_fault(fault, NULL, "%s is a witness: no commit waits for it, and it has nothing to copy", name);
+		return ha_fault(fault, NULL, "%s is a witness, and tags apply only to nodes", name);
 	if (tags == HA_MEMBER_NEVER_SYNC && config->k_wanted > 0 &&
 		ha_set_count(ha_config_sync_candidates(config) & ~ha_config_never_sync(config) & ~ha_set_of(member->id)) <=
 			(int) config->k_wanted)
 		return ha_fault(fault, "lower the number with pg_haops sync first",
-						"commits are to wait for %u of the standbys, and too few would be left", config->k_wanted);
+						"commits must wait for %u of the standbys, and too few would remain", config->k_wanted);
 	request.member.id = member->id;
 	request.member.flags = tags != 0 ? tags | (member->flags & HA_MEMBER_TAGS) : 0;
 	if (!ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, fault))
 		return false;
 	printf(tags == HA_MEMBER_NEVER_SYNC ? "commits do not wait for %s\n" :
-			   tags != 0				? "copies come from %s while it is a standby\n" :
+			   tags != 0				? "new copies are taken from %s while it is a standby\n" :
 										  "%s has no tag\n",
 		   name);
 	return true;
@@ -221,7 +223,8 @@ ha_cmd_tag(int argc, char **argv)
 																0;
 	if (tag == 0 && strcmp(argv[operand + 1], "none") != 0)
 		return ha_command_misuse(&tag_command,
-								 "say never-synchronous, clone-from or none; one with priority 0 never leads");
+								 "the tag must be never-synchronous, clone-from or none; to keep a member from "
+								 "becoming the leader, set its priority to 0");
 	if (!ha_reach_open(&reach, &tag_command, &code))
 		return code;
 	code = set_tag(argv[operand], tag, &fault) ? HA_EXIT_OK : ha_command_fail(&tag_command, &fault);

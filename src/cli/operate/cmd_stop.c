@@ -77,7 +77,7 @@ find_running(HaSet *running, HaFault *fault)
 		if ((member->flags & HA_MEMBER_DATA) == 0)
 			continue;
 		if (member->id != leader.id && try_port(member) != 0)
-			ha_command_say("%s does not answer, so it is left as it is", member->name);
+			ha_command_say("skipping %s, because it does not answer", member->name);
 		else if (send_order(member, "check", fault))
 			*running |= ha_set_of(member->id);
 		else
@@ -97,7 +97,7 @@ await_stop(const HaMember *member, HaFault *fault)
 	while (try_port(member) != ECONNREFUSED)
 	{
 		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(POLL_US))
-			return ha_fault(fault, "see its log; then stop the remaining nodes with systemctl or pg_ctl",
+			return ha_fault(fault, "check that node's log, then stop the remaining nodes with systemctl or pg_ctl",
 							"%s has not stopped yet", member->name);
 	}
 	printf("%s has stopped\n", member->name);
@@ -122,7 +122,7 @@ stop_leader(const HaMember *member, HaFault *fault)
 		return await_stop(member, fault);
 	ha_process_clear_interrupt();
 	if (pauses && !request(HA_REQUEST_RESUME, &(HaFault){0}))
-		ha_command_say("automatic failover is still paused; pg_haops resume turns it on");
+		ha_command_say("automatic failover is still paused; run pg_haops resume to turn it on");
 	return false;
 }
 
@@ -147,7 +147,7 @@ stop_all(HaFault *fault)
 			return false;
 	}
 	printf("Start the nodes in any order. %s will lead again, and %s.\n", first->name,
-		   leader.config.paused ? "automatic failover stays paused" : "automatic failover then resumes by itself");
+		   leader.config.paused ? "automatic failover stays paused" : "automatic failover will then resume");
 	return true;
 }
 
@@ -161,7 +161,7 @@ ha_cmd_stop(int argc, char **argv)
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
 	if (!all)
-		return ha_command_misuse(&command, "--all is needed; to stop one node, use systemctl or pg_ctl there");
+		return ha_command_misuse(&command, "--all is required; to stop one node, use systemctl or pg_ctl on that node");
 	if (!ha_reach_open(&reach, &command, &code))
 		return code;
 	setvbuf(stdout, NULL, _IOLBF, 0);

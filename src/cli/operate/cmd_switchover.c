@@ -33,7 +33,9 @@ static const HaOption switchover_options[] =
 	 {"to", HA_OPTION_TEXT, &given.to, "NAME", "the new leader; default: the best standby", 0, 0},
 	 {"at", HA_OPTION_TEXT, &given.at, "TIME", "start at this time: '2026-12-24 02:00'", 0, 0},
 	 {"resume-replay", HA_OPTION_FLAG, &given.ends_pauses, NULL,
-	  "proceed even if this resumes a standby's paused replay", 0, 0},
+	  "proceed even if this resumes a standby's paused\n"
+	  "replay",
+	  0, 0},
 	 {"skip-archive", HA_OPTION_FLAG, &given.reach.skips_archive, NULL, "proceed even if the archive lacks WAL files",
 	  0, 0},
 	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "only check, and show which member would take over", 0, 0},
@@ -43,21 +45,23 @@ static const HaOption pause_options[] = {HA_REACH_OPTIONS(given.reach), {NULL, H
 
 static const HaCommand switchover_command =
 	{"switchover", "[--to NAME] [--data DIR | --through HOST:PORT --key FILE] [OPTION]...",
-	 "Makes another member the leader. Writes wait meanwhile, and no acknowledged commit is lost.\n"
-	 "If the other member does not take over in time, the old leader continues.",
+	 "Makes another member the leader. Writes wait meanwhile, and no acknowledged\n"
+	 "commit is lost. If the other member does not take over in time, the old leader\n"
+	 "continues.",
 	 switchover_options, false};
 
 static const HaCommand pause_command =
 	{"pause", "[--data DIR | --through HOST:PORT --key FILE] [OPTION]...",
-	 "Turns automatic failover off: no other member becomes the leader until resume, or until\n"
-	 "pg_haops.pause_limit is over (8 hours). The leader continues whatever happens to the others,\n"
-	 "and leads again after a restart.",
+	 "Turns automatic failover off: no other member becomes the leader until you run\n"
+	 "pg_haops resume, or pg_haops.pause_limit (8 hours) expires. The leader continues\n"
+	 "even if all other members fail, and leads again after a restart.",
 	 pause_options, false};
 
 static const HaCommand resume_command =
 	{"resume", "[--data DIR | --through HOST:PORT --key FILE] [OPTION]...",
-	 "Turns automatic failover on again. If the leader is being restarted, the command waits for it.", pause_options,
-	 false};
+	 "Turns automatic failover on again. If the leader is being restarted, the command\n"
+	 "waits for it.",
+	 pause_options, false};
 
 static HaExit
 begin(const HaCommand *command, int argc, char **argv, bool *go)
@@ -82,14 +86,14 @@ await_other(HaReach *reach, HaId old, HaTerm term, HaStatus *now, HaFault *fault
 		HaUs passed_us = ha_clock_now().mono_us - began_us;
 
 		if (passed_us >= reach->limit_us)
-			return ha_fault(fault, "pg_haops status shows who leads now", "nobody has taken over in time");
+			return ha_fault(fault, "run pg_haops status to see the current leader", "no member took over in time");
 		if (!ha_contact_leader(&reach->contact, now, NULL, reach->limit_us - passed_us, fault))
 			return false;
 		if (now->term > term && now->id != old)
 			return true;
 		if (now->id == old && now->target == 0 && passed_us > BEGUN_US)
-			return ha_fault(fault, "its log and haops_brief.events say why",
-							"%s goes on leading: nobody took over in time", ha_members_name(now, old));
+			return ha_fault(fault, "check the leader's log and haops_brief.events for the reason",
+							"%s is still the leader, because no member took over in time", ha_members_name(now, old));
 		if (!ha_process_pause(AGAIN_US))
 			return ha_fault(fault, NULL, "interrupted");
 	}
@@ -129,8 +133,9 @@ transfer_under_way(HaReach *reach, HaFault *fault)
 		return false;
 	if (status.role != HA_ROLE_TRANSFERRING)
 		return false;
-	ha_fault(fault, "pg_haops status shows the result; try again if needed", "a switchover from %s to %s is under way",
-			 ha_members_name(&status, status.id), ha_members_name(&status, status.target));
+	ha_fault(fault, "run pg_haops status to see the result; try again if needed",
+			 "a switchover from %s to %s is in progress", ha_members_name(&status, status.id),
+			 ha_members_name(&status, status.target));
 	return true;
 }
 
@@ -155,7 +160,7 @@ find_target(const HaStatus *before, HaId *id, HaFault *fault)
 	if (named == NULL)
 		return false;
 	*id = named->id;
-	return named->id != before->id || ha_fault(fault, NULL, "%s leads already", named->name);
+	return named->id != before->id || ha_fault(fault, NULL, "%s is already the leader", named->name);
 }
 
 /* Members have not joined the term yet, or the synchronous rule is being changed: what the leader refuses now, passes.
@@ -185,16 +190,18 @@ could_take_over(const HaStatus *leader, HaId target, HaFault *fault)
 	const char *block = row.summary != NULL ? ha_members_next_block(row.summary->blocks, &bit) : NULL;
 
 	if (member == NULL)
-		return ha_fault(fault, "pg_haops status says more", "%s",
+		return ha_fault(fault, "run pg_haops status for details", "%s",
 						ha_readiness_text(ha_readiness(leader, &target), HA_LANGUAGE_EN));
 	if (row.no_vote && (member->flags & HA_MEMBER_DATA) && !ha_config_manual(&leader->config))
-		return ha_fault(fault, "pg_haops vote NAME on gives it one", "%s may not lead: it has no vote", member->name);
+		return ha_fault(fault, "grant a vote with pg_haops vote NAME on", "%s cannot become the leader: it has no vote",
+						member->name);
 	if (!ha_config_may_succeed(&leader->config, target))
-		return ha_fault(fault, NULL, "%s may not lead: it is a witness, has no vote yet, or has priority 0",
+		return ha_fault(fault, NULL, "%s cannot become the leader: it is a witness, has no vote yet, or has priority 0",
 						member->name);
 	return (block == NULL && row.well) ||
-		ha_fault(fault, "pg_haops status says more", "%s could not take over: %s%s", member->name,
-				 block != NULL ? "" : "it is ", block != NULL ? block : ha_state_name(row.state, HA_LANGUAGE_EN));
+		ha_fault(fault, "run pg_haops status for details",
+				 block != NULL ? "%s could not take over: %s" : "%s could not take over: its state is \"%s\"",
+				 member->name, block != NULL ? block : ha_state_name(row.state, HA_LANGUAGE_EN));
 }
 
 /* Asks until the leader has begun. `before` is what it said last. */
@@ -256,7 +263,7 @@ check_members(HaReach *reach, const HaStatus *leader, HaId target, HaFault *faul
 		if (other->id != target && (other->blocks & HA_BLOCK_PAUSED_REPLAY) && !given.ends_pauses &&
 			other->seen_ms <= leader->election_timeout_ms)
 			return ha_fault(fault, "if the pause is no longer needed, use --resume-replay",
-							"replay is paused on %s, and a new leader would end that",
+							"replay is paused on %s, and a change of leader would resume it",
 							ha_members_name(leader, other->id));
 	}
 	return ha_switchover_check_majority(reach, leader, fault) &&
@@ -279,7 +286,8 @@ transfer(HaReach *reach, HaFault *fault)
 		!find_target(&before, &target, fault))
 		return false;
 	if (before.config.paused)
-		return ha_fault(fault, "pg_haops resume ends the pause", "automatic failover is paused: only %s may lead",
+		return ha_fault(fault, "run pg_haops resume first",
+						"automatic failover is paused, so only %s can be the leader",
 						ha_members_name(&before, before.id));
 	if (!check_members(reach, &before, target, fault))
 		return false;
@@ -293,10 +301,12 @@ transfer(HaReach *reach, HaFault *fault)
 		   (ha_clock_now().mono_us - began_us) / HA_US_PER_MS);
 	if (was_failover(reach, &after, term))
 		return ha_fault(fault,
-						"in asynchronous mode the last commits may be lost; pg_haops events says when it is back",
-						"%s has failed before it had handed over", ha_members_name(&before, before.id));
+						"run pg_haops events to see when the old leader is back; in asynchronous mode, its last "
+						"commits may be lost",
+						"%s failed before the switchover was complete, so a failover took place",
+						ha_members_name(&before, before.id));
 	return given.to == NULL || after.id == target ||
-		ha_fault(fault, "check the server log", "%s has not taken over: another member was elected", given.to);
+		ha_fault(fault, "check the server log", "%s did not take over: another member was elected", given.to);
 }
 
 bool
@@ -318,7 +328,7 @@ ha_switchover_read_time(const char *text, int64_t *at_us, HaFault *fault)
 			return true;
 	}
 	return ha_moment_parse(text, at_us, fault) &&
-		(*at_us >= ha_clock_wall_us() || ha_fault(fault, NULL, "%s is over", ha_moment_text(*at_us).text));
+		(*at_us >= ha_clock_wall_us() || ha_fault(fault, NULL, "%s is in the past", ha_moment_text(*at_us).text));
 }
 
 bool
@@ -330,7 +340,8 @@ ha_switchover_await_time(HaReach *reach, int64_t at_us, HaFault *fault)
 	sigemptyset(&hangup);
 	sigaddset(&hangup, SIGHUP);
 	sigprocmask(SIG_UNBLOCK, &hangup, &usual); /* nohup has it ignored */
-	ha_command_say("waiting until %s; ending this command, or its terminal, cancels it", ha_moment_text(at_us).text);
+	ha_command_say("waiting until %s; interrupt this command or close its terminal to cancel",
+				   ha_moment_text(at_us).text);
 	while (ha_clock_wall_us() < at_us)
 	{
 		if (!ha_process_pause(5 * AGAIN_US))
@@ -341,7 +352,8 @@ ha_switchover_await_time(HaReach *reach, int64_t at_us, HaFault *fault)
 	if (reach->is_local && !ha_local_read_key(reach->local.key_file, &reach->contact.key, fault))
 		return false;
 	return ha_clock_wall_us() - at_us < LATE_US ||
-		ha_fault(fault, NULL, "%s is long over; nothing was changed", ha_moment_text(at_us).text);
+		ha_fault(fault, NULL, "the scheduled time %s was missed by more than a minute; nothing was changed",
+				 ha_moment_text(at_us).text);
 }
 
 /* What would refuse it now is told now, to somebody who is still there. */
@@ -365,7 +377,7 @@ await_time(HaReach *reach, HaFault *fault)
 	/* Without --to it was meant to free that leader, and might bring it back. */
 	return given.to != NULL || !ha_contact_leader(&reach->contact, &now, NULL, reach->limit_us, &(HaFault){0}) ||
 		now.id == then.id ||
-		ha_fault(fault, NULL, "%s leads by now, not %s: nothing was changed", ha_members_name(&now, now.id),
+		ha_fault(fault, NULL, "the leader is now %s instead of %s: nothing was changed", ha_members_name(&now, now.id),
 				 ha_members_name(&then, then.id));
 }
 

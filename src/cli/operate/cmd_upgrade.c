@@ -41,7 +41,7 @@ static const HaOption options[] =
 static const HaCommand command = {"upgrade",
 								  "[--dry-run] [OPTION]...",
 								  "Run this once, after installing a new version of pg_haops on all machines. It\n"
-								  "restarts the nodes that run an older one, the leader last and by a switchover.\n"
+								  "restarts the nodes that run an older version, the leader last, by a switchover.\n"
 								  "Then it updates the extension in every database that has it. On a server outside\n"
 								  "a cluster it restarts nothing, and only updates the extension.",
 								  options,
@@ -104,14 +104,14 @@ find_outdated_nodes(HaSet *outdated, HaFault *fault)
 		const char *version = versions.of[member->id];
 
 		if (ha_set_has(versions.incompatible, member->id))
-			return ha_fault(fault, HA_OPERATOR_PROTOCOL_HINT, "%s speaks an incompatible peer protocol", member->name);
+			return ha_fault(fault, HA_OPERATOR_PROTOCOL_HINT, "%s uses an incompatible peer protocol", member->name);
 		if (strverscmp(version, HA_VERSION) > 0)
-			return ha_fault(fault, "run the newer program", "%s runs pg_haops %s, but this program is " HA_VERSION,
-							member->name, version);
+			return ha_fault(fault, "run this command with the newer version of pg_haops",
+							"%s runs pg_haops %s, but this program is " HA_VERSION, member->name, version);
 		if ((member->flags & HA_MEMBER_DATA) == 0 || strcmp(version, HA_VERSION) == 0)
 			continue;
 		if (version[0] == '\0')
-			return ha_fault(fault, "start it, or remove it with pg_haops leave --member", "%s does not answer",
+			return ha_fault(fault, "start that member, or remove it with pg_haops leave --member", "%s does not answer",
 							member->name);
 		if (!check_installed(member, fault))
 			return false;
@@ -161,7 +161,7 @@ show_other_services(void)
 		const char *version = versions.of[member->id];
 
 		if ((member->flags & (HA_MEMBER_DATA | HA_MEMBER_ARBITER)) == 0 && strcmp(version, HA_VERSION) != 0)
-			printf("witness %s %s%s: install " HA_VERSION " there and restart it\n", member->name,
+			printf("witness %s %s%s: install " HA_VERSION " on its machine, and restart the witness\n", member->name,
 				   version[0] != '\0' ? "still runs " : "does not answer", version);
 	}
 	if (ha_pgconn_value(ha_member_target(&reach.contact.key, ha_config_member(&leader.config, leader.id)),
@@ -198,7 +198,7 @@ await_login(HaFault *fault)
 								HA_SQL("SELECT 1"), answer, sizeof(answer), fault))
 			return true;
 		if (waited_s == 0)
-			ha_command_say("waiting for the leader to take writes and logins");
+			ha_command_say("waiting for the leader to accept writes and logins");
 		if (waited_s == OPENING_S || !ha_process_pause(HA_SECOND_US))
 			break;
 	}
@@ -257,7 +257,7 @@ check_server(HaFault *fault)
 	if (!read_value("SHOW is_superuser", answer, fault))
 		return false;
 	if (strcmp(answer, "on") != 0)
-		return ha_fault(fault, "name one in PGUSER", "only a superuser can update the extension");
+		return ha_fault(fault, "set PGUSER to a superuser", "only a superuser can update the extension");
 	if (!read_value(INSTALLED_SQL, answer, fault))
 		return false;
 	if (strcmp(answer, HA_VERSION) != 0)

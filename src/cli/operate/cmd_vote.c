@@ -14,7 +14,7 @@ static const HaOption options[] = {HA_REACH_OPTIONS(reach), {NULL, HA_OPTION_FLA
 
 static const HaCommand command = {"vote",
 								  "MEMBER on|off [OPTION]...",
-								  "Gives a member a vote, or takes it away. A standby without a vote receives WAL,\n"
+								  "Grants or revokes a member's vote. A standby without a vote receives WAL,\n"
 								  "but does not count for a majority and is never elected. If only the leader\n"
 								  "votes, failover is manual, and the vote moves with the leadership.",
 								  options,
@@ -31,7 +31,7 @@ show_voters(const HaConfig *config)
 	if (ha_config_manual(config))
 		puts("failover is manual: stop the leader before you run pg_haops failover --force");
 	else if (ha_set_count(config->voters) == 2 && ha_config_arbiter(config) == 0)
-		puts("with two voters, the loss of either stops the writes");
+		puts("there are only two voters: if either fails, writes stop");
 }
 
 static bool

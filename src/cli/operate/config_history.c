@@ -117,7 +117,7 @@ ha_config_history_show(const char *ledger, HaAuthFileKind only, bool as_json)
 	if (as_json)
 		ha_json_output_print(json_incref(versions));
 	else if (changes == NULL)
-		printf("the cluster has no %s of its own yet\n", only == HA_AUTH_FILE_KINDS ? "settings" : "rules");
+		printf("the cluster has no shared %s yet\n", only == HA_AUTH_FILE_KINDS ? "settings" : "rules");
 	json_decref(versions);
 }
 
@@ -134,10 +134,10 @@ tell_undoing(const char *changes)
 
 		ha_bring_words(line.at, line.length, words, sizeof(words));
 		if (kind != HA_AUTH_FILE_KINDS)
-			ha_command_say("going back to: %s rules of %s", has_value ? "the earlier" : "each node's own",
+			ha_command_say("reverting to %s rules of %s", has_value ? "the earlier" : "each node's own",
 						   ha_auth_rules_name(kind));
 		else
-			ha_command_say("going back to: %s%s", words, has_value ? "" : " as each member's files have it");
+			ha_command_say("reverting to: %s%s", words, has_value ? "" : " as set in each node's own files");
 	}
 }
 
@@ -154,7 +154,7 @@ ha_config_history_undo(const char *ledger, HaAuthFileKind only, int version, cha
 		version = exists ? entry.version : version;
 	}
 	if (!exists)
-		return ha_fault(fault, "pg_haops config history shows them", "there is no such change");
+		return ha_fault(fault, "run pg_haops config history to list the changes", "the history has no such change");
 	ha_ledger_undoing(ledger, version, changes);
 	for (HaLedgerEntry later; ha_ledger_next_entry(&ledger, &later) && later.version > version;)
 	{
@@ -162,8 +162,11 @@ ha_config_history_undo(const char *ledger, HaAuthFileKind only, int version, cha
 		int mark = name.at[0] == '#';
 
 		if (ha_ledger_find(changes, name).length > 0)
-			return ha_fault(fault, "give what you want to pg_haops config set, or to config hba set",
-							"version %d has changed %.*s again", later.version, name.length - mark, name.at + mark);
+			return ha_fault(fault,
+							"set the value that you want with pg_haops config set, or the rules with "
+							"pg_haops config hba set or ident set",
+							"cannot undo this change: the later version %d also changed %.*s", later.version,
+							name.length - mark, name.at + mark);
 	}
 	tell_undoing(changes);
 	return true;

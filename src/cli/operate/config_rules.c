@@ -52,7 +52,7 @@ take_text(HaAuthFileKind kind, char *text, size_t length, char changes[HA_LEDGER
 	static char rules[FILE_SIZE + 2];
 
 	if (ha_bom_is_utf16(text, length))
-		return ha_fault(fault, "save it as UTF-8", "the file is in UTF-16");
+		return ha_fault(fault, "save the file as UTF-8", "the file is in UTF-16");
 	if (length < FILE_SIZE && strlen(text) != length)
 		return ha_fault(fault, NULL, "the file is not a text file");
 	for (char *c = strchr(text, '\n') == NULL ? text : NULL; c != NULL && (c = strchr(c, '\r')) != NULL;)
@@ -60,9 +60,8 @@ take_text(HaAuthFileKind kind, char *text, size_t length, char changes[HA_LEDGER
 	if (length < FILE_SIZE)
 		ha_auth_rules_extract(text + ha_bom_length(text, length), true, rules);
 	if (length >= FILE_SIZE || !ha_auth_rules_add(kind, ha_auth_rules_skip_introduction(rules), changes))
-		return ha_fault(fault, "remove comments, or join rules by groups of roles and wider networks",
-						"the rules are longer than %d bytes, where a byte outside ASCII counts as four",
-						HA_AUTH_RULES_SIZE);
+		return ha_fault(fault, "remove comments, or combine rules by using group roles and wider networks",
+						"the rules are longer than %d bytes (each non-ASCII byte counts as four)", HA_AUTH_RULES_SIZE);
 	return check_members(text, fault) &&
 		(kind != HA_AUTH_HBA || has_rule(rules) ||
 		 ha_fault(fault, NULL, "the file has no rule, so no client could log in"));
@@ -212,7 +211,8 @@ ha_config_rules_show(const HaChange *change, HaAuthFileKind kind, bool as_json, 
 	if (!as_json && is_shared(change, kind))
 		tell_local_rules(change, kind);
 	else if (!as_json)
-		ha_command_say("these are the leader's rules; each node has its own until the first edit or set");
+		ha_command_say("these are the leader's rules; each node has its own rules until you share them with edit "
+					   "or set");
 	return true;
 }
 
@@ -243,12 +243,12 @@ ha_config_rules_set(HaChange *change, HaAuthFileKind kind, char changes[HA_LEDGE
 		 member++)
 		is_needed = (member->flags & HA_MEMBER_DATA) != 0 && ha_rules_change_is_needed(change->reach, member, changes);
 	if (!is_needed)
-		return puts("that changes nothing") >= 0;
+		return puts("nothing to change") >= 0;
 	if (!ha_change_apply(change, changes, fault))
 		return false;
 	if (!was_shared && is_shared(change, kind))
-		printf("Each node's earlier rules stay in its %s as comments, and reset brings them back.\n"
-			   "A rule that you add above the cluster's rules applies to that node alone.\n",
+		printf("Each node's earlier rules stay in its %s as comments; reset restores them.\n"
+			   "A rule that you add above the cluster's rules applies only to that node.\n",
 			   ha_auth_rules_name(kind));
 	return true;
 }

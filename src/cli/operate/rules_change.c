@@ -90,8 +90,8 @@ ha_rules_change_confirm(HaFault *fault)
 	if (isatty(STDIN_FILENO) && fputs("Apply the rules anyway? [y/N] ", stderr) >= 0 &&
 		fgets(answer, sizeof(answer), stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y'))
 		return true;
-	return ha_fault(fault, "add rules for them, or give --force if that is intended",
-					"the rules would lock out clients that are connected, or have been");
+	return ha_fault(fault, "add rules for these clients, or specify --force to lock them out",
+					"the rules would lock out clients that are connected or have connected before");
 }
 
 bool
@@ -108,6 +108,6 @@ ha_rules_change_await(const HaReach *reach, const HaMember *member, const char *
 		if (applied)
 			return true;
 	} while (ha_clock_now().mono_us < until_us && ha_process_pause(AGAIN_US));
-	return ha_fault(fault, "its log says why", "the leader has stored the rules, but %s has not applied them yet",
+	return ha_fault(fault, "check that node's log", "the leader has stored the rules, but %s has not applied them yet",
 					member->name);
 }

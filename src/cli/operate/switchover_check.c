@@ -53,7 +53,7 @@ check_plugins(HaReach *reach, const HaStatus *leader, const HaMember *target, Ha
 	for (char *rest = used, *plugin; (plugin = strsep(&rest, ",")) != NULL;)
 	{
 		if (strstr(allowed, ha_path(",%s,", plugin).text) == NULL)
-			return ha_fault(fault, "add it on that member, then reload it",
+			return ha_fault(fault, "add the plugin to output_plugin_libraries on that member, then reload",
 							"%s could not take over: its output_plugin_libraries lacks %s, which a logical slot uses",
 							target->name, plugin);
 	}
@@ -100,11 +100,12 @@ ha_switchover_check_target(HaReach *reach, const HaStatus *leader, const HaMembe
 		 ha_members_row(leader, target).well))
 	{
 		ha_login_hint(&said, target->sql_port);
-		return ha_fault(fault, said.hint, "nobody could follow %s: %s", target->name, said.text);
+		return ha_fault(fault, said.hint, "%s could not take over, because other members could not connect to it: %s",
+						target->name, said.text);
 	}
 	return !ha_foreign_says(said.text, HA_FOREIGN_NO_SSL) ||
-		ha_fault(fault, "set ssl = on in its postgresql.conf, and reload it",
-				 "ssl is off on %s: nobody could follow it", target->name);
+		ha_fault(fault, "set ssl = on in that member's postgresql.conf, and reload",
+				 "%s could not take over: ssl is off, so other members could not connect to it", target->name);
 }
 
 bool
@@ -125,11 +126,13 @@ ha_switchover_check_majority(HaReach *reach, const HaStatus *leader, HaFault *fa
 						 sizeof(names), &ignored) ||
 		names[0] == '\0')
 		return true;
-	return ha_fault(fault,
-					majority ? "lower --at-least of pg_haops sync temporarily, or revert the setting" :
-							   "start the members that are down, or revert the setting",
-					"there %s without %s, and it would restart with an untried %s",
-					majority ? "are too few synchronous standbys" : "is no majority", self->name, names);
+	return ha_fault(
+		fault,
+		majority ? "lower --at-least of pg_haops sync temporarily, or revert the setting" :
+				   "start the members that are down, or revert the setting",
+		majority ? "%s would restart with untested settings (%s), and too few synchronous standbys remain without it" :
+				   "%s would restart with untested settings (%s), and no majority remains without it",
+		self->name, names);
 }
 
 /* This function returns how many files wait for the archive; 0 if they are few enough, or the leader does not say. */
@@ -158,13 +161,15 @@ ha_switchover_check_archive(HaReach *reach, const HaStatus *leader, HaFault *fau
 		HaUs now_us = ha_clock_now().mono_us;
 
 		if (fewest == 0)
-			ha_command_say("waiting for the archive; WAL files that it lacks: %ld", waiting);
+			ha_command_say("waiting for WAL archiving; files not yet archived: %ld", waiting);
 		fewer_us = waiting < fewest ? now_us : fewer_us;
 		fewest = fewest == 0 || waiting < fewest ? waiting : fewest;
 		if (now_us - fewer_us >= reach->limit_us || now_us - began_us >= ARCHIVE_LIMIT_US)
-			return ha_fault(fault, "see haops_brief.wal_archiving; or give switchover or restart --skip-archive",
-							"the archive could keep a gap; WAL files that %s has yet to archive: %ld", self->name,
-							waiting);
+			return ha_fault(fault,
+							"check haops_brief.wal_archiving, or run switchover, restart or upgrade with "
+							"--skip-archive",
+							"%s has unarchived WAL files (%ld), so a change of leader could leave a gap in the archive",
+							self->name, waiting);
 		if (!ha_process_pause(ARCHIVE_AGAIN_US))
 			return ha_fault(fault, NULL, "interrupted; nothing was changed");
 	}

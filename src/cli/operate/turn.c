@@ -23,17 +23,19 @@ ha_turn_take(const HaReach *reach, const HaMember *leader, HaFault *fault)
 		ha_pgconn_close(session);
 		session = ha_pgconn_open(ha_member_target(&reach->contact.key, leader), fault);
 	}
-	if (!ha_pgconn_value(
-			ha_pgconn_session(session, reach->limit_us),
-			HA_SQL("SET application_name = '" TURN_NAME "'; SET tcp_keepalives_idle = 20; SET idle_session_timeout = 0;"
-				   " SELECT format('%s, in process %s of the leader', host(client_addr), pid) FROM pg_stat_activity"
-				   " WHERE application_name = '" TURN_NAME "' AND pid <> pg_backend_pid()"
-				   " AND usename IN ('" HA_LOGIN_ROLE "', '" HA_LOGIN_ROLE_2 "') LIMIT 1"),
-			other, sizeof(other), fault))
+	if (!ha_pgconn_value(ha_pgconn_session(session, reach->limit_us),
+						 HA_SQL(
+							 "SET application_name = '" TURN_NAME
+							 "'; SET tcp_keepalives_idle = 20; SET idle_session_timeout = 0;"
+							 " SELECT format('%s (PID %s on the leader)', host(client_addr), pid) FROM pg_stat_activity"
+							 " WHERE application_name = '" TURN_NAME "' AND pid <> pg_backend_pid()"
+							 " AND usename IN ('" HA_LOGIN_ROLE "', '" HA_LOGIN_ROLE_2 "') LIMIT 1"),
+						 other, sizeof(other), fault))
 		return false;
 	ha_fault_clean(other);
 	return other[0] == '\0' ||
-		ha_fault(fault, "wait for that operation to finish", "another restart or reinit runs, from %s", other);
+		ha_fault(fault, "wait for that operation to finish",
+				 "another restart, reinit, stop or upgrade command is running, from %s", other);
 }
 
 bool
@@ -46,7 +48,8 @@ ha_turn_can_spare(const HaStatus *leader, const HaMember *member, HaFault *fault
 	for (uint32_t i = 0; i < without.summary_count; i++)
 		without.summary[i].seen_ms = without.summary[i].id == member->id ? UINT32_MAX : without.summary[i].seen_ms;
 	if (member->id == leader->id)
-		return ha_fault(fault, "pg_haops switchover makes it a standby, by a restart", "%s leads", member->name);
+		return ha_fault(fault, "run pg_haops switchover, which restarts the leader as a standby", "%s is the leader",
+						member->name);
 	for (const HaSummary *other = leader->summary; other < leader->summary + leader->summary_count; other++)
 	{
 		if (other->id != member->id && ha_set_has(config->voters, other->id) && (other->blocks & HA_BLOCK_BEING_COPIED))
@@ -58,8 +61,8 @@ ha_turn_can_spare(const HaStatus *leader, const HaMember *member, HaFault *fault
 	if (!ha_quorum_joint(config, ha_verdict(&without, (HaVerdictFacts){0}).heard, config->voters,
 						 config->voters_previous))
 		return ha_fault(fault, "start the other members, or add a witness",
-						"without %s there is no majority, and no writes", member->name);
+						"writes would stop without %s: no majority would remain", member->name);
 	return !ha_verdict_lacks_standbys(&without) ||
 		ha_fault(fault, "lower --at-least of pg_haops sync temporarily",
-				 "without %s there are too few synchronous standbys, and no writes", member->name);
+				 "writes would stop without %s: too few synchronous standbys would remain", member->name);
 }
