@@ -68,7 +68,7 @@ ha_api_alert_template_check(PG_FUNCTION_ARGS)
 
 	if (wrong != NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("invalid text of a rule: %s", wrong),
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("invalid text template in alert rule: %s", wrong),
 				 errhint("{name} is replaced by a label, {value} by the value; {{ and }} are braces.")));
 	PG_RETURN_VOID();
 }
@@ -158,14 +158,14 @@ ha_api_preview_alert(PG_FUNCTION_ARGS)
 	if (is_of_stranger(rule))
 	{
 		put_nothing(fcinfo,
-					psprintf("only its owner can preview it: log in as \"%s\", or see haops.alerts and "
-							 "haops.alert_evaluation",
+					psprintf("only the rule's owner can preview this rule: log in as \"%s\", or see haops.alerts "
+							 "and haops.alert_evaluation",
 							 rule->owner));
 		return (Datum) 0;
 	}
 	if (rule->databases.count > 0 && !ha_rule_covers(rule, get_database_name(MyDatabaseId)))
 	{
-		put_nothing(fcinfo, "it runs only in other databases: see haops.alerts and haops.alert_evaluation");
+		put_nothing(fcinfo, "the rule runs only in other databases: see haops.alerts and haops.alert_evaluation");
 		return (Datum) 0;
 	}
 	ha_rule_evaluate(rule, &plan, &outcome);
@@ -175,13 +175,15 @@ ha_api_preview_alert(PG_FUNCTION_ARGS)
 		put_finding(fcinfo, rule, &outcome.finding[count], outcome.why);
 	if (count == 0)
 		put_nothing(fcinfo,
-					!outcome.known			? psprintf("it could not be evaluated: %s", outcome.why) :
-						outcome.why != NULL ? psprintf("it finds nothing; %s", outcome.why) :
-											  "it finds nothing");
+					!outcome.known			? psprintf("the rule could not be evaluated: %s", outcome.why) :
+						outcome.why != NULL ? psprintf("the rule finds nothing; %s", outcome.why) :
+											  "the rule finds nothing");
 	if (rule->identified_by.word == NULL && outcome.count > 0 &&
 		outcome.finding[0].label_count > (uint32) rule->label_count + (rule->databases.count > 0))
 		ereport(WARNING,
-				(errmsg("all columns of \"%s\" identify its alerts: one whose text changes begins another alert", name),
+				(errmsg("all columns of rule \"%s\" identify its alerts, so a change in any column starts a new "
+						"alert",
+						name),
 				 errhint("List only the stable labels in identified_by.")));
 	return (Datum) 0;
 }
@@ -255,11 +257,12 @@ static void
 warn_of_dead_rules(void)
 {
 	if (ha_shmem != NULL && ha_guc_monitor && get_database_oid(ha_guc_database, true) != MyDatabaseId)
-		ereport(WARNING, errmsg("the rules of this database are not evaluated: those of \"%s\" are", ha_guc_database),
-				errhint("Create the extension there, or change pg_haops.database."));
+		ereport(WARNING,
+				errmsg("the rules of this database are not evaluated: pg_haops.database is \"%s\"", ha_guc_database),
+				errhint("Create the extension and the rules in that database, or change pg_haops.database."));
 	if (ha_shmem != NULL && ha_guc_monitor && !RecoveryInProgress() &&
 		pg_atomic_read_u32(&ha_alerts_shmem->run_lacking) != 0)
-		ereport(WARNING, errmsg("no alert rule is evaluated: no background worker is free for them"),
+		ereport(WARNING, errmsg("alert rules are not being evaluated: no background worker is free"),
 				errhint("Add 6 to max_worker_processes, and restart the server."));
 }
 
@@ -310,7 +313,7 @@ ha_api_test_alert(PG_FUNCTION_ARGS)
 	if (get_call_result_type(fcinfo, NULL, &form) != TYPEFUNC_COMPOSITE)
 		elog(ERROR, "the function returns no row");
 	if (strlen(channel) >= HA_CHANNEL_NAME_SIZE)
-		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("there is no channel of that name")));
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("channel \"%s\" does not exist", channel)));
 	warn_of_dead_rules();
 	value[0] = BoolGetDatum(ha_channel_test(channel, TEST_LIMIT_US, &answer));
 	value[1] = CStringGetTextDatum(ha_encoding_from_utf8(answer));

@@ -48,18 +48,21 @@ COMMENT ON TABLE haops.alert_rule IS
 rule is checked when it is written; pg_dump keeps new and changed rules';
 COMMENT ON COLUMN haops.alert_rule.name IS 'a-z, 0-9 and _';
 COMMENT ON COLUMN haops.alert_rule.query IS
-'one SELECT with schema-qualified names; its column "value" is compared with the threshold, and "since" may say when the
-trouble began; it runs read only, with the rights of haops_alerts, for at most two seconds; the worst 100 rows count';
-COMMENT ON COLUMN haops.alert_rule.comparison IS 'of value and threshold; NULL: every row is an alert';
-COMMENT ON COLUMN haops.alert_rule.threshold IS 'in the unit of value';
+'one SELECT with schema-qualified names; its column "value" is compared with the threshold, and an optional column '
+'"since" is when the problem began; it runs read only, with the privileges of haops_alerts, for at most two '
+'seconds; the worst 100 rows are used';
+COMMENT ON COLUMN haops.alert_rule.comparison IS
+'operator that compares value with threshold; NULL: every row is an alert';
+COMMENT ON COLUMN haops.alert_rule.threshold IS 'limit for the query''s column value, in the same unit';
 COMMENT ON COLUMN haops.alert_rule.critical_threshold IS 'threshold at which the alert becomes critical; NULL: none';
 COMMENT ON COLUMN haops.alert_rule.end_threshold IS
 'a firing alert continues while its value is beyond this threshold; NULL: same as threshold';
-COMMENT ON COLUMN haops.alert_rule.unit IS 'how {value} is written: bytes, seconds, percent or count; NULL: as it is';
+COMMENT ON COLUMN haops.alert_rule.unit IS
+'how {value} is formatted: bytes, seconds, percent or count; NULL: as a plain number';
 COMMENT ON COLUMN haops.alert_rule.identified_by IS
 'columns that identify an alert; among rows with equal values the worst is used; NULL: all columns';
 COMMENT ON COLUMN haops.alert_rule.remedy IS
-'a statement or command to copy; {label} is replaced, and is not quoted; only superusers write it';
+'a statement or command for the reader to copy; {label} is replaced without quoting; only superusers can set it';
 COMMENT ON COLUMN haops.alert_rule.pending_for IS 'how long the condition must hold before the alert fires';
 COMMENT ON COLUMN haops.alert_rule.keep_firing_for IS
 'how long the condition must be gone before the alert is resolved';
@@ -69,11 +72,12 @@ COMMENT ON COLUMN haops.alert_rule.summary IS
 'first line of a notification; {label} and {value} are replaced';
 COMMENT ON COLUMN haops.alert_rule.description IS
 'what the alert means and what to do; {label} and {value} are replaced';
-COMMENT ON COLUMN haops.alert_rule.summary_zh IS 'in Chinese; NULL: summary';
-COMMENT ON COLUMN haops.alert_rule.description_zh IS 'in Chinese; NULL: description';
+COMMENT ON COLUMN haops.alert_rule.summary_zh IS 'the summary in Chinese; NULL: summary is used';
+COMMENT ON COLUMN haops.alert_rule.description_zh IS 'the description in Chinese; NULL: description is used';
 COMMENT ON COLUMN haops.alert_rule.labels IS 'additional labels of all its alerts, name: value';
 COMMENT ON COLUMN haops.alert_rule.channels IS
-'channels that are notified; {}: none; NULL, or none of those named exists: all channels that take its severity';
+'channels that are notified; {}: none; NULL, or if none of the listed channels exists: all channels that accept the '
+'alert''s severity';
 COMMENT ON COLUMN haops.alert_rule.evaluate_on IS
 'leader, standbys or every node; alerts of the last two have the label node';
 COMMENT ON COLUMN haops.alert_rule.expect_rows IS
@@ -89,7 +93,7 @@ COMMENT ON COLUMN haops.alert_rule.enabled IS 'false: the rule is not evaluated'
 COMMENT ON COLUMN haops.alert_rule.owner IS
 'who wrote the query: a superuser or a member of haops_alerts';
 COMMENT ON COLUMN haops.alert_rule.owner_id IS
-'the role that had this name when the rule was written; a later role of the same name does not own it';
+'OID of the owner when the rule was written; a later role of the same name does not own the rule';
 COMMENT ON COLUMN haops.alert_rule.is_default IS 'true: the rule came with pg_haops';
 COMMENT ON COLUMN haops.alert_rule.changed_at IS 'when a user changed it last; NULL: never';
 COMMENT ON COLUMN haops.alert_rule.databases IS
@@ -116,7 +120,7 @@ LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$
-	SELECT DISTINCT format('{%s} is no label of this rule, and stays as it is', m[1])
+	SELECT DISTINCT format('{%s} is not a label of this rule, and will not be replaced', m[1])
 	FROM regexp_matches(replace(concat_ws(' ', r.summary, r.description, r.summary_zh, r.description_zh, r.remedy),
 		'{{', ''), '\{(\w+)\}', 'g') m
 	WHERE m[1] NOT IN ('value', 'node', 'rule') AND NOT r.labels ? m[1]
@@ -124,22 +128,22 @@ AS $$
 		AND r.query !~* ('\m' || replace(m[1], 'exported_node', 'node') || '\M')
 		AND r.query !~* '(select|distinct|[,.])\s*[*]|\m(table|values)\M'
 	UNION ALL
-	SELECT format('inhibited_by names "%s", which is no rule yet', other) FROM unnest(r.inhibited_by) other
+	SELECT format('inhibited_by lists "%s", but no rule has that name yet', other) FROM unnest(r.inhibited_by) other
 	WHERE NOT EXISTS (SELECT FROM haops.alert_rule WHERE name = other)
 	UNION ALL
-	SELECT 'with channels = ''{}'' this rule notifies nobody; NULL is for all' WHERE r.channels = '{}'
-		AND NOT r.is_default
+	SELECT 'with channels = ''{}'' this rule sends no notifications; set channels to NULL to notify all channels'
+	WHERE r.channels = '{}' AND NOT r.is_default
 	UNION ALL
-	SELECT format('equal_labels names "%s", which is no label of this rule, and does not narrow the inhibition', label)
+	SELECT format('equal_labels lists "%s", which is not a label of this rule and is ignored', label)
 	FROM unnest(r.equal_labels) label WHERE label NOT IN ('node', 'severity') AND NOT r.labels ? label
 		AND (label <> 'database' OR r.databases IS NULL)
 		AND strpos(lower(r.query), lower(label)) = 0 AND r.query !~* '(select|distinct|[,.])\s*[*]|\mtable\M'
 	UNION ALL
-	SELECT 'a label does not set the severity: the column severity does' WHERE r.labels ? 'severity'
+	SELECT 'the label "severity" does not set the severity; use the column severity' WHERE r.labels ? 'severity'
 	UNION ALL
-	SELECT 'no value passes the threshold NaN' WHERE r.threshold = 'NaN'
+	SELECT 'the threshold is NaN, which no value can pass' WHERE r.threshold = 'NaN'
 	UNION ALL
-	SELECT 'end_threshold lies beyond threshold, and does nothing'
+	SELECT 'end_threshold has no effect, because it is beyond threshold'
 	WHERE CASE left(r.comparison, 1) WHEN '>' THEN r.end_threshold > r.threshold ELSE r.end_threshold < r.threshold END
 	UNION ALL
 	SELECT format('the rules of this database are not evaluated: pg_haops.database is "%s"', home)
@@ -186,7 +190,9 @@ BEGIN
 		ELSIF NEW.remedy ~ '\{' AND (NEW.query, NEW.labels, NEW.evaluate_on)
 			<> (OLD.query, OLD.labels, OLD.evaluate_on) THEN
 			NEW.remedy := '';
-			RAISE NOTICE 'the remedy of this rule is removed: it is made of its labels; a superuser can write it again';
+			RAISE NOTICE
+				'the remedy of this rule was cleared, because it uses labels that may have changed; a superuser can '
+				'set it again';
 		END IF;
 	END IF;
 	-- Whoever has created the extension may leave; the first superuser can't be dropped.
@@ -203,7 +209,7 @@ BEGIN
 		NEW.end_threshold := CASE WHEN NEW.unit = 'percent' AND NEW.comparison LIKE '<%'
 			THEN 100 - (100 - OLD.end_threshold) * (100 - NEW.threshold) / nullif(100 - OLD.threshold, 0)
 			ELSE OLD.end_threshold * NEW.threshold / nullif(OLD.threshold, 0) END;
-		RAISE NOTICE 'end_threshold moves with it, to %', NEW.end_threshold;
+		RAISE NOTICE 'end_threshold was changed in proportion to threshold, to %', NEW.end_threshold;
 	END IF;
 	IF (NEW.threshold, NEW.critical_threshold) IS DISTINCT FROM (OLD.threshold, OLD.critical_threshold)
 		AND (NEW.comparison LIKE '>%' AND NEW.threshold >= NEW.critical_threshold
@@ -229,7 +235,7 @@ BEGIN
 			THEN
 				RAISE NOTICE 'the query is checked when it first runs in its databases: see haops.alert_evaluation';
 			ELSIF may_give AND restored THEN
-				RAISE WARNING 'the rule % can''t be evaluated: %', NEW.name, SQLERRM;
+				RAISE WARNING 'rule % cannot be evaluated: %', NEW.name, SQLERRM;
 			ELSE
 				RAISE;
 			END IF;
@@ -240,7 +246,7 @@ BEGIN
 		haops_internal.alert_template_check(NEW.remedy);
 	IF TG_OP = 'INSERT' AND NOT restored AND NEW.summary = '{rule}: {value}' AND NEW.query !~* '\m(value|table)\M|[*]'
 	THEN
-		RAISE WARNING 'this rule has no value and no summary: its messages would say only its name';
+		RAISE WARNING 'this rule has no value and no summary, so its notifications will show only its name';
 	END IF;
 	RETURN NEW;
 END
@@ -298,9 +304,9 @@ COMMENT ON COLUMN haops_internal.alert.starts_at IS 'when the condition began to
 COMMENT ON COLUMN haops_internal.alert.fired_at IS 'NULL: it has not fired';
 COMMENT ON COLUMN haops_internal.alert.ended_at IS 'NULL: it has not ended';
 COMMENT ON COLUMN haops_internal.alert.notified_at IS
-'when the last notification that it fires was written; NULL: none was';
+'when the last firing notification was created; NULL: never';
 COMMENT ON COLUMN haops_internal.alert.unknown_since IS
-'since when its rule can''t be evaluated; NULL: it can';
+'since when the rule could not be evaluated; NULL: evaluation works';
 COMMENT ON COLUMN haops_internal.alert.transition IS 'number of its last notification';
 COMMENT ON COLUMN haops_internal.alert.value IS 'last measured value';
 COMMENT ON COLUMN haops_internal.alert.summary IS 'with labels and value filled in';
@@ -349,13 +355,14 @@ COMMENT ON COLUMN haops.alert_notification.channel IS 'the channel to notify';
 COMMENT ON COLUMN haops.alert_notification.kind IS
 'firing, repeat, eased (no longer critical), resolved, or late (it ended before the channel could be notified)';
 COMMENT ON COLUMN haops.alert_notification.severity IS 'info, warning or critical';
-COMMENT ON COLUMN haops.alert_notification.content IS 'what the message says';
+COMMENT ON COLUMN haops.alert_notification.content IS 'content of the message';
 COMMENT ON COLUMN haops.alert_notification.state IS
 'queued; sending; failed: it is retried; sent: the receiver confirmed it; merged: a newer notification of the same alert
 replaces it';
 COMMENT ON COLUMN haops.alert_notification.created_at IS 'when it was written';
 COMMENT ON COLUMN haops.alert_notification.claim IS 'number of the message that contains it';
-COMMENT ON COLUMN haops.alert_notification.place IS 'position in the message; NULL: only counted there';
+COMMENT ON COLUMN haops.alert_notification.place IS
+'position in the message; NULL: the message only counts this notification';
 COMMENT ON COLUMN haops.alert_notification.attempts IS 'completed attempts, timeouts included';
 COMMENT ON COLUMN haops.alert_notification.alone IS
 'attempts to send it separately after the channel refused it; every third attempt omits its text';
@@ -382,19 +389,20 @@ CREATE VIEW haops.alerts AS
 		(SELECT pg_catalog.max(d.created_at) FROM haops.alert_notification d
 			WHERE d.alert_id = e.alert_id) AS notified_at,
 		e.suppressed_by, e.unknown_since, e.description, e.alert_id,
-		(SELECT 'nobody is told: put a channel into pg_haops.channel_directory' WHERE NOT pg_catalog.pg_is_in_recovery()
+		(SELECT 'cannot be sent: this server has no usable channel; add one with pg_haops channel add'
+			WHERE NOT pg_catalog.pg_is_in_recovery()
 			AND NOT EXISTS (SELECT FROM haops_internal.alert_channels() c WHERE c.state <> 'unusable')) AS note,
 		(SELECT pg_catalog.max(d.created_at) FROM haops.alert_notification d WHERE d.alert_id = e.alert_id) AS told_at,
 		e.suppressed_by AS muted, e.alert_id AS episode
 	FROM haops_internal.alert e
 	WHERE e.ended_at IS NULL AND (e.fired_at IS NOT NULL OR e.unknown_since IS NULL)
 		AND (SELECT pg_catalog.count(*) FROM haops_internal.alert_channels()) >= 0; -- it warns without the library
-COMMENT ON VIEW haops.alerts IS 'present alerts of the rules';
+COMMENT ON VIEW haops.alerts IS 'current alerts of the rules';
 COMMENT ON COLUMN haops.alerts.rule IS 'name of the rule';
 COMMENT ON COLUMN haops.alerts.severity IS 'info, warning or critical';
 COMMENT ON COLUMN haops.alerts.state IS
-'pending: the condition has not held for pending_for yet; firing; resolving: the condition is gone, but not for
-keep_firing_for yet; unknown: the rule can''t be evaluated now';
+'pending: the condition has not held for pending_for yet; firing; resolving: the condition is gone, but not for '
+'keep_firing_for yet; unknown: the rule cannot be evaluated now';
 COMMENT ON COLUMN haops.alerts.summary IS 'first line of its notifications';
 COMMENT ON COLUMN haops.alerts.labels IS 'name: value';
 COMMENT ON COLUMN haops.alerts.value IS 'last measured value';
@@ -403,9 +411,9 @@ COMMENT ON COLUMN haops.alerts.fired_at IS 'NULL: it has not fired yet';
 COMMENT ON COLUMN haops.alerts.notified_at IS 'when the last firing notification was created; NULL: never';
 COMMENT ON COLUMN haops.alerts.suppressed_by IS
 'the silence, or the alert that inhibits it; NULL: notifications are sent';
-COMMENT ON COLUMN haops.alerts.unknown_since IS 'since when its rule can''t be evaluated; NULL: it can';
+COMMENT ON COLUMN haops.alerts.unknown_since IS 'since when the rule could not be evaluated; NULL: evaluation works';
 COMMENT ON COLUMN haops.alerts.description IS 'what it means and what to do';
-COMMENT ON COLUMN haops.alerts.note IS 'a warning if this server has no channel';
+COMMENT ON COLUMN haops.alerts.note IS 'a warning if this server has no usable channel';
 COMMENT ON COLUMN haops.alerts.alert_id IS 'as in haops.alert_notification';
 COMMENT ON COLUMN haops.alerts.told_at IS 'deprecated name of notified_at';
 COMMENT ON COLUMN haops.alerts.muted IS 'deprecated name of suppressed_by';
@@ -419,14 +427,15 @@ DECLARE
 	home pg_catalog.text := current_setting('pg_haops.database', true);
 BEGIN
 	IF home <> current_database() AND current_setting('pg_haops.monitor', true) = 'on' THEN
-		RAISE WARNING 'alerts are kept in the database "%"', home
-			USING ERRCODE = 'object_not_in_prerequisite_state', HINT = 'Connect to it: that is pg_haops.database.';
+		RAISE WARNING 'alerts are stored in database "%"', home
+			USING ERRCODE = 'object_not_in_prerequisite_state',
+				HINT = 'Connect to that database, which pg_haops.database specifies.';
 	END IF;
 	RETURN true;
 END
 $$;
 COMMENT ON FUNCTION haops_internal.warn_outside_alert_database() IS
-'true; outside pg_haops.database it warns, and names that one';
+'returns true; in a database other than pg_haops.database, raises a warning that names the right database';
 
 CREATE VIEW haops.alert_history AS
 	SELECT e.alert_id, e.rule, coalesce(e.worst ->> 'severity', e.severity) AS severity,
@@ -454,9 +463,9 @@ COMMENT ON COLUMN haops.alert_history.fired_at IS 'when it began to fire';
 COMMENT ON COLUMN haops.alert_history.ended_at IS 'NULL: it has not ended';
 COMMENT ON COLUMN haops.alert_history.lasted IS 'time since starts_at, until ended_at';
 COMMENT ON COLUMN haops.alert_history.reason IS 'why the alert ended although its condition still held';
-COMMENT ON COLUMN haops.alert_history.notifications IS 'its notifications, one for each channel';
+COMMENT ON COLUMN haops.alert_history.notifications IS 'number of notifications, counted once for each channel';
 COMMENT ON COLUMN haops.alert_history.sent IS 'notifications that the receivers confirmed';
-COMMENT ON COLUMN haops.alert_history.last_sent_at IS 'when the last one was confirmed';
+COMMENT ON COLUMN haops.alert_history.last_sent_at IS 'when the last notification was confirmed';
 COMMENT ON COLUMN haops.alert_history.last_severity IS 'severity when the condition last held';
 COMMENT ON COLUMN haops.alert_history.last_value IS 'value when the condition last held';
 COMMENT ON COLUMN haops.alert_history.episode IS 'deprecated name of alert_id';

@@ -202,7 +202,7 @@ read_book(void)
 	begin_book();
 	SPI_connect();
 	if (SPI_execute(present_query, true, 0) != SPI_OK_SELECT)
-		elog(ERROR, "the alerts can't be read");
+		elog(ERROR, "could not read the stored alerts");
 	for (uint64 i = 0; i < SPI_processed; i++)
 		read_entry(SPI_tuptable->vals[i], SPI_tuptable->tupdesc);
 	SPI_finish();
@@ -383,22 +383,23 @@ ha_book_note(List *results, const HaStatus *status)
 static const char *const reasons[][HA_LANGUAGE_COUNT] = {
 	[HA_END_RULE_GONE] = {"its rule was dropped or disabled", "规则已删除或停用"},
 	[HA_END_RULE_CHANGED] = {"its rule was changed", "规则已修改"},
-	[HA_END_NODE_GONE] = {"its node has left, or the rule does not apply there any more",
-						  "节点已离开，或规则不再适用于该节点"},
+	[HA_END_NODE_GONE] = {"the node left the cluster, or the rule no longer applies to the node",
+						  "节点已离开集群，或规则不再适用于该节点"},
 	[HA_END_DATABASE_GONE] = {"its database was dropped or renamed, or is no longer watched",
 							  "数据库已删除、改名或不再受监控"},
-	[HA_END_LEADER_GONE] = {"another member leads now", "主库已更换"},
-	[HA_END_STANDBY_GONE] = {"that standby is not connected to the leader any more", "该备库已不再连接主库"},
-	[HA_END_CHANNEL_GONE] = {"the file of that channel is gone", "该通道的配置文件已不存在"},
-	[HA_END_SLOT_GONE] = {"the leader has changed: see whether the new one has this slot",
-						  "主库已更换：请确认新主库上是否还有该槽"},
-	[HA_END_GAP_STAYS] = {"see that the missing WAL is back, or that there is a backup from after it",
-						  "请确认缺失的 WAL 已补回，或在它之后已有备份"},
-	[HA_END_PATH_GONE] = {"the tablespaces of that disk have changed", "该磁盘上的表空间已变更"},
-	[HA_END_BACKUP_GONE] = {"that backup is not in the repository any more", "该备份已不在备份库中"},
-	[HA_END_COUNT_RESET] = {"the count was reset; a page that is still damaged is told when it is read",
+	[HA_END_LEADER_GONE] = {"the leader has changed", "主库已更换"},
+	[HA_END_STANDBY_GONE] = {"the standby is no longer connected to the leader", "该备库已不再连接主库"},
+	[HA_END_CHANNEL_GONE] = {"the channel's file no longer exists", "该通道的配置文件已不存在"},
+	[HA_END_SLOT_GONE] = {"the leader has changed; check whether the new leader has this slot",
+						  "主库已更换，请确认新主库上是否有该复制槽"},
+	[HA_END_GAP_STAYS] = {"check that the missing WAL was recovered, or that a backup was taken after the gap",
+						  "请确认缺失的 WAL 已补回，或缺口之后已有备份"},
+	[HA_END_PATH_GONE] = {"the tablespaces on the disk have changed", "该磁盘上的表空间已变更"},
+	[HA_END_BACKUP_GONE] = {"the backup is no longer in the repository", "该备份已不在备份库中"},
+	[HA_END_COUNT_RESET] = {"the counter was reset; the alert fires again if a damaged page is read",
 							"计数已重置；若页面仍然损坏，再次读到时会重新告警"},
-	[HA_END_DISPLACED] = {"its rule has too many alerts, and worse ones", "该规则的告警过多，已让位于更严重的"},
+	[HA_END_DISPLACED] = {"the rule has too many alerts, and more severe alerts replaced this alert",
+						  "该规则的告警过多，此告警已被更严重的告警取代"},
 };
 
 /* ---- JSON ---- */
@@ -561,7 +562,7 @@ begin_notification(HaBookPage *page, const HaAlertEntry *entry, const char *kind
 static void
 add_words(StringInfo json, const HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule, HaLanguage language)
 {
-	static const char *const stale[] = {"unknown now; last seen: ", "当前未知；最后所见："};
+	static const char *const stale[] = {"state unknown; last seen: ", "当前状态未知；上次结果："};
 	const HaFinding *finding = &entry->finding;
 	const char *before = entry->seen != HA_SEEN_UNKNOWN ?
 		"" :
@@ -650,6 +651,6 @@ ha_book_page_write(HaBookPage *page)
 	SPI_connect();
 	if (SPI_execute_with_args("SELECT haops_internal.alert_store($1)", 1, &type, &value, NULL, false, 1) !=
 		SPI_OK_SELECT)
-		elog(ERROR, "the alerts can't be stored");
+		elog(ERROR, "could not store the alerts");
 	SPI_finish();
 }

@@ -21,10 +21,10 @@ COMMENT ON COLUMN haops.alert_channel.state IS
 check address and secret; unusable: its file has an error';
 COMMENT ON COLUMN haops.alert_channel.failures IS 'number of failed requests since the last successful one';
 COMMENT ON COLUMN haops.alert_channel.next_at IS 'earliest time of the next request; NULL: now';
-COMMENT ON COLUMN haops.alert_channel.tried_at IS 'last request of this node';
+COMMENT ON COLUMN haops.alert_channel.tried_at IS 'time of this node''s last request';
 COMMENT ON COLUMN haops.alert_channel.answer IS 'result of the last request, or the error in the file';
 COMMENT ON COLUMN haops.alert_channel.waiting IS 'notifications that the receiver has not confirmed yet';
-COMMENT ON COLUMN haops.alert_channel.oldest IS 'when the oldest of them was written';
+COMMENT ON COLUMN haops.alert_channel.oldest IS 'when the oldest waiting notification was created';
 
 -- A dump may be restored before the channels are there.
 CREATE FUNCTION haops_internal.alert_channels_check(channels text[], restored boolean) RETURNS void
@@ -43,7 +43,8 @@ BEGIN
 	END IF;
 END
 $$;
-COMMENT ON FUNCTION haops_internal.alert_channels_check(text[], boolean) IS 'refuses channels that there are not';
+COMMENT ON FUNCTION haops_internal.alert_channels_check(text[], boolean) IS
+'raises an error for channels that do not exist';
 
 CREATE FUNCTION haops.test_alert(channel text, OUT delivered boolean, OUT answer text, OUT took interval) RETURNS record
 LANGUAGE c VOLATILE STRICT PARALLEL UNSAFE

@@ -158,7 +158,7 @@ claim(HaOutgoing *outgoing, const char *channels, const char *through, const cha
 
 	while (json != NULL && strlen(json) >= sizeof(outgoing->json) && most > 1)
 	{
-		record(number, 0, false, "too long: sent in parts", node);
+		record(number, 0, false, "the message was too long, and is being sent in parts", node);
 		most /= 2;
 		json = claimed(channels, through, ++number, most);
 	}

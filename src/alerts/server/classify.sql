@@ -60,14 +60,17 @@ AS $$
 $$;
 COMMENT ON FUNCTION haops_internal.channel_error_zh(text) IS 'where the file of a channel has an error, in Chinese';
 
+-- A text without a translation comes back from cluster_word() unchanged, or cut if it is long.
 CREATE FUNCTION haops_internal.error_zh(error text, view text) RETURNS text
-LANGUAGE sql STABLE STRICT PARALLEL SAFE
+LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT haops_internal.format_message(
-		haops_internal.msg('error.' || haops_internal.classify('error', error), view), true)
+	SELECT CASE WHEN code = 'other' AND NOT starts_with(error, translated) THEN translated
+		ELSE haops_internal.format_message(haops_internal.msg('error.' || code, view), true) END
+	FROM haops_internal.classify('error', error) AS code, haops_internal.cluster_word(error, 'zh') AS translated
 $$;
-COMMENT ON FUNCTION haops_internal.error_zh(text, text) IS 'the kind of an error in Chinese, and the view that has it';
+COMMENT ON FUNCTION haops_internal.error_zh(text, text) IS
+'an error in Chinese: its translation, or its kind and the view that shows it';
 
 GRANT EXECUTE ON FUNCTION haops_internal.classify(text, text), haops_internal.answer_zh(text),
 	haops_internal.channel_error_zh(text), haops_internal.error_zh(text, text) TO pg_monitor;

@@ -198,7 +198,8 @@ read_reply(HaJobTarget *target, StringInfo reply, bool failed)
 			continue;
 		result = palloc(sizeof(HaResult));
 		*result = (HaResult){.rule = state->rule, .database = label_of(target)};
-		result->outcome.why = failed ? ha_words_cut(reply->data, reply->len + 1) : "the job gave no result for it";
+		result->outcome.why = failed ? ha_words_cut(reply->data, reply->len + 1) :
+									   "the background job returned no result for the rule";
 		for (int i = 0; i < list_length(reported); i++)
 		{
 			if (ha_outcome_is_of(list_nth(reported, i), state->rule))
@@ -270,7 +271,7 @@ summary_of(const HaRule *rule)
 			outcome->why = i < 0 ? state->why : psprintf("%s (database %s)", state->why, label_of(target));
 	}
 	if (!covers && queue.of_primary)
-		*outcome = (HaOutcome){.why = "none of its databases is watched: see haops.databases"};
+		*outcome = (HaOutcome){.why = "none of the rule's databases is watched: see haops.databases"};
 	else if (queue.running != NULL && ha_clock_boot_us() - queue.posted_us > OVERDUE_US)
 		*outcome = (HaOutcome){.why = "the monitor has stopped running jobs in other databases"};
 	return evaluated || !outcome->known ? result : NULL;

@@ -51,10 +51,12 @@ ha_alert_doubt(SPIPlanPtr plan, const char *query)
 	ListCell *cell;
 
 	if (own != NULL && strcasestr(query, "reset_val") == NULL)
-		return psprintf("rules run with a %s of their own: that of the server is reset_val in pg_settings", own);
+		return psprintf("rules run with their own value of %s; for the server's value, read reset_val in "
+						"pg_settings",
+						own);
 	if (compares_as_other((Node *) source->query_list, &type))
-		return psprintf("it compares %s by an operator of another type, for no schema of yours is searched: write "
-						"OPERATOR(schema.=), or let it read a view",
+		return psprintf("the query compares type %s with an operator of another type, because rules search only "
+						"pg_catalog; write OPERATOR(schema.=), or read from a view",
 						format_type_be(type));
 	if (has_privs_of_role(get_role_oid(HA_RULE_EVALUATOR, true), ROLE_PG_READ_ALL_DATA))
 		return NULL;
@@ -68,10 +70,9 @@ ha_alert_doubt(SPIPlanPtr plan, const char *query)
 			(strcmp(schema, "information_schema") == 0 ||
 			 (strcmp(schema, "pg_catalog") == 0 &&
 			  (strncmp(name, "pg_stats", strlen("pg_stats")) == 0 || strcmp(name, "pg_sequences") == 0))))
-			return psprintf("%s.%s shows it only what " HA_RULE_EVALUATOR
-							" may read: grant that role SELECT on what the rule "
-							"is to watch",
-							schema, name);
+			return psprintf(
+				"%s.%s shows only objects that role %s can read; grant that role SELECT on the objects to watch",
+				schema, name, HA_RULE_EVALUATOR);
 	}
 	return NULL;
 }

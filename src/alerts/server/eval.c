@@ -240,7 +240,8 @@ add_entry(StringInfo json, const Kept *entry, size_t room)
 	{
 		appendStringInfoString(json, ",\"rows\":[],\"known\":false");
 		ha_book_json(json, "why",
-					 psprintf("its result has %zu kB, and there is room for %zu: return fewer or shorter rows",
+					 psprintf("the rule's result of %zu kB exceeds the limit of %zu kB; return fewer or shorter "
+							  "rows",
 							  strlen(entry->observed) / 1024, room / 1024));
 	}
 	appendStringInfoChar(json, '}');
@@ -272,7 +273,7 @@ ha_eval_publish(void)
 		add_entry(&json, entries[i], (sizeof(HaObserved) - 2 - json.len) / (count - i));
 	appendStringInfoChar(&json, ']');
 	if ((size_t) json.len >= sizeof(HaObserved))
-		elog(ERROR, "there are too many rules");
+		elog(ERROR, "there are too many alert rules");
 	ha_box_write_text(&ha_alerts_shmem->observed_box, ha_alerts_shmem->observed, json.data, sizeof(HaObserved));
 	pfree(json.data);
 	pfree(entries);

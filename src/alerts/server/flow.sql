@@ -102,12 +102,13 @@ LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT jsonb_build_object('labels', '{}'::jsonb, 'remedy', 'TABLE haops.alert_history;', 'page', '', 'value', '',
-		'summary', 'one alert of the rule ' || (content ->> 'rule'),
-		'description', 'The receiver has refused it several times, so it comes without its words.',
+		'summary', 'an alert of rule ' || (content ->> 'rule'),
+		'description', 'The receiver refused this alert several times, so its text is omitted.',
 		'zh', jsonb_build_object('value', '', 'summary', '规则 ' || (content ->> 'rule') || ' 的一条告警',
-			'description', '接收方多次拒绝了这条告警，因此省略了它的内容。'))
+			'description', '接收方多次拒绝了这条告警，因此省略了告警内容。'))
 $$;
-COMMENT ON FUNCTION haops_internal.alert_bare(jsonb) IS 'what replaces all words that others may have chosen';
+COMMENT ON FUNCTION haops_internal.alert_bare(jsonb) IS
+'the text that replaces the content of a notification that the receiver keeps refusing';
 
 CREATE FUNCTION haops_internal.alert_claim(failing text[], through text, of_number bigint, most integer)
 RETURNS text
@@ -240,7 +241,8 @@ BEGIN
 		attempts = d.attempts + (c.place <= told OR c.together > crowd)::integer,
 		tried_at = clock_timestamp(), node = by_node,
 		answer = CASE WHEN c.place > told AND taken AND c.together > crowd
-			THEN format('one of %s notifications that were only counted', c.together) ELSE said END
+			THEN format('not sent individually: one message reported a backlog of %s notifications', c.together)
+			ELSE said END
 	FROM claimed c
 	WHERE d.alert_id = c.alert_id AND d.transition = c.transition AND d.channel = c.channel;
 END
@@ -252,7 +254,8 @@ CREATE FUNCTION haops_internal.alert_reclaim(under_way bigint[]) RETURNS void
 LANGUAGE sql VOLATILE STRICT PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-	UPDATE haops.alert_notification d SET state = 'queued', answer = 'the result is unknown; it is sent again'
+	UPDATE haops.alert_notification d SET state = 'queued',
+		answer = 'the result of the last attempt is unknown; the notification will be sent again'
 	WHERE d.state = 'sending' AND d.claim <> ALL (under_way)
 $$;
 COMMENT ON FUNCTION haops_internal.alert_reclaim(bigint[]) IS
@@ -304,7 +307,7 @@ COMMENT ON COLUMN haops.alert_evaluation.rule IS 'name of the rule';
 COMMENT ON COLUMN haops.alert_evaluation.node IS 'the node that evaluates it, or leader';
 COMMENT ON COLUMN haops.alert_evaluation.known IS
 'false: the last evaluation failed, so the state of its alerts is unknown and does not change';
-COMMENT ON COLUMN haops.alert_evaluation.why IS 'why it failed, or which rows were ignored';
+COMMENT ON COLUMN haops.alert_evaluation.why IS 'why the evaluation failed, or which rows were ignored';
 COMMENT ON COLUMN haops.alert_evaluation.since IS 'when the column known changed last';
 
 GRANT SELECT ON haops_internal.alert_due, haops.alert_rule, haops_internal.alert, haops.alert_notification,

@@ -123,7 +123,7 @@ ha_outcome_read(const char *answer)
 	value = DirectFunctionCall1(jsonb_in, CStringGetDatum(answer));
 	SPI_connect();
 	if (SPI_execute_plan(ha_monitor_plan(rows_query, 1, JSONBOID), &value, NULL, true, 0) != SPI_OK_SELECT)
-		elog(ERROR, "a member's answer can't be read");
+		elog(ERROR, "could not read the rule results that a member sent");
 	MemoryContextSwitchTo(caller);
 	for (uint64 i = 0; i < SPI_processed; i++)
 		all = add_reported(all, SPI_tuptable->vals[i], SPI_tuptable->tupdesc);

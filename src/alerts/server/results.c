@@ -21,7 +21,7 @@
 #define ASK_LIMIT_MS 2000
 #define WHY_SIZE 256
 #define NO_WORKER "no background worker is free for the rules: raise max_worker_processes"
-#define NOT_YET "it has not been evaluated there yet"
+#define NOT_YET "the rule has not been evaluated on this node yet"
 
 /* A result is valid for three intervals of its rule, and for at least a minute. */
 #define FRESH_INTERVALS 3
@@ -69,7 +69,7 @@ take_reported(List *results, const HaReported *reported, int64 after_us)
 		return results;
 	result->answered = true;
 	if (reported->age_us > Max(result->rule->every_us * FRESH_INTERVALS, FRESH_MIN_US))
-		result->outcome.why = pstrdup("it was not evaluated there for a while");
+		result->outcome.why = pstrdup("the rule has not been evaluated on this node recently");
 	else if (reported->at_us <= after_us)
 		return list_delete_ptr(results, result);
 	else
@@ -235,6 +235,6 @@ ha_results_note(List *results, const HaStatus *status)
 	SPI_connect();
 	if (SPI_execute_plan(ha_monitor_plan("SELECT haops_internal.alert_evaluated($1::jsonb)", 1, TEXTOID), &value, NULL,
 						 false, 1) != SPI_OK_SELECT)
-		elog(ERROR, "the state of the rules can't be stored");
+		elog(ERROR, "could not store the state of the alert rules");
 	SPI_finish();
 }

@@ -219,7 +219,7 @@ ha_rule_load(const char *name)
 
 	SPI_connect();
 	if (SPI_execute_with_args(rules_query, 1, &type, &value, name != NULL ? " " : "n", true, 0) != SPI_OK_SELECT)
-		elog(ERROR, "the rules can't be read");
+		elog(ERROR, "could not read the alert rules");
 	MemoryContextSwitchTo(caller);
 	for (uint64 i = 0; i < SPI_processed; i++)
 		rules = lappend(rules, rule_of(SPI_tuptable->vals[i], SPI_tuptable->tupdesc));
@@ -245,7 +245,7 @@ prepare(const HaRule *rule)
 	if (plan == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_SYNTAX_ERROR),
-				 errmsg("the rule's query can't be planned: %s", SPI_result_code_string(SPI_result))));
+				 errmsg("could not plan the rule's query: %s", SPI_result_code_string(SPI_result))));
 	source = SPI_is_cursor_plan(plan) ? linitial(SPI_plan_get_plan_sources(plan)) : NULL;
 	if (source == NULL || source->commandTag != CMDTAG_SELECT || list_length(source->query_list) != 1 ||
 		linitial_node(Query, source->query_list)->hasModifyingCTE)
@@ -285,12 +285,12 @@ evaluator_of(const HaRule *rule)
 	Oid owner = rule->owner != NULL ? get_role_oid(rule->owner, true) : InvalidOid;
 
 	if (!OidIsValid(owner))
-		ereport(ERROR, errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("its owner does not exist any more"),
+		ereport(ERROR, errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("the rule's owner no longer exists"),
 				errhint("Set the rule's query again, or set another owner as a superuser."));
 	if (!has_privs_of_role(owner, evaluator))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("its owner \"%s\" is not a member of " HA_RULE_EVALUATOR, rule->owner)));
+				 errmsg("the rule's owner \"%s\" is not a member of role %s", rule->owner, HA_RULE_EVALUATOR)));
 	return evaluator;
 }
 
@@ -307,7 +307,7 @@ execute(SPIPlanPtr plan)
 		ReleaseCachedPlan(locked, CurrentResourceOwner);
 	PushActiveSnapshot(GetLatestSnapshot());
 	if (SPI_execute_plan(plan, NULL, NULL, true, HA_FINDING_ROWS_READ_MAX) != SPI_OK_SELECT)
-		elog(ERROR, "the rule's query is no SELECT");
+		elog(ERROR, "the rule's query is not a SELECT");
 	PopActiveSnapshot();
 }
 
@@ -325,7 +325,7 @@ run(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome, MemoryContext call
 	missing = ha_rights_missing(text_to_run(rule), evaluator);
 	if (missing != NULL)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg(HA_RULE_EVALUATOR " may not read all that the rule needs: %s", missing));
+				errmsg("role %s lacks privileges that the rule requires; run: %s", HA_RULE_EVALUATOR, missing));
 	GetUserIdAndSecContext(&user, &context);
 	SetUserIdAndSecContext(evaluator, context | SECURITY_RESTRICTED_OPERATION);
 	enter_guc_nest();
@@ -385,10 +385,10 @@ reason_of(ErrorData *error)
 	char *message = pstrdup(ha_words_cut(error->message, WHY_MAX + 1));
 
 	if (ha_limit_was(error))
-		return psprintf("it took longer than %d ms", HA_RULE_LIMIT_MS);
+		return psprintf("the rule's query timed out after %d ms", HA_RULE_LIMIT_MS);
 	/* It has no code of its own; 211_alerts_truth.pl watches its words. */
 	if (ha_foreign_says(error->message_id, HA_FOREIGN_ROW_SECURITY))
-		return psprintf("%s; let the rule read a view of it that a superuser owns", message);
+		return psprintf("%s; let the rule read the table through a view that a superuser owns", message);
 	return message;
 }
 
@@ -414,12 +414,12 @@ ha_rule_check(const char *query, bool compares, HaWords identified_by)
 	if (error != NULL && error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE)
 		ReThrowError(error);
 	if (error != NULL)
-		ereport(WARNING, errmsg("the rule can't be evaluated yet: %s", reason_of(error)));
+		ereport(WARNING, errmsg("the rule cannot be evaluated yet: %s", reason_of(error)));
 	if (blindness != NULL)
-		ereport(WARNING, errmsg("the rule may see too little: %s", blindness));
+		ereport(WARNING, errmsg("the rule may return incomplete or wrong results: %s", blindness));
 	if (unsteady != NULL)
-		ereport(WARNING, errmsg("each change of \"%s\" will end an alert, and begin another one", unsteady),
-				errhint("Name the columns that tell the alerts apart in identified_by."));
+		ereport(WARNING, errmsg("each change of column \"%s\" will resolve the alert and start a new alert", unsteady),
+				errhint("List the columns that identify an alert in identified_by."));
 }
 
 void
@@ -490,9 +490,9 @@ ha_finding_check(const HaRule *rule, TupleDesc form)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("a rule with a threshold needs a column \"%s\" that is a number", VALUE_COLUMN),
-				 column > 0 ?
-					 errhint("It is of type %s: cast it, or use extract(epoch FROM ...).", format_type_be(type)) :
-					 errhint("Use an alias: SELECT count(*) AS value, ...")));
+				 column > 0 ? errhint("The column is of type %s. Cast it, or use extract(epoch FROM ...).",
+									  format_type_be(type)) :
+							  errhint("Use an alias: SELECT count(*) AS value, ...")));
 	if (column_of(form, SINCE_COLUMN) > 0 && SPI_gettypeid(form, column_of(form, SINCE_COLUMN)) == TIMESTAMPOID)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATATYPE_MISMATCH), errmsg("the column \"%s\" has no time zone", SINCE_COLUMN),
@@ -500,7 +500,7 @@ ha_finding_check(const HaRule *rule, TupleDesc form)
 	if (form->natts - (column > 0) - (since_column(form) > 0) > HA_LABELS_MAX - 1)
 		ereport(ERROR,
 				(errcode(ERRCODE_TOO_MANY_COLUMNS),
-				 errmsg("an alert can't have more than %d labels", HA_LABELS_MAX - 1)));
+				 errmsg("an alert cannot have more than %d labels", HA_LABELS_MAX - 1)));
 	for (int i = 0; i < form->natts; i++)
 	{
 		const char *name = NameStr(TupleDescAttr(form, i)->attname);
@@ -508,7 +508,7 @@ ha_finding_check(const HaRule *rule, TupleDesc form)
 		if (column_of(form, name) != i + 1 && strcmp(name, "?column?") != 0)
 			ereport(ERROR,
 					(errcode(ERRCODE_DUPLICATE_COLUMN), errmsg("two columns are named \"%s\"", name),
-					 errhint("Give each label a unique name with AS.")));
+					 errhint("Specify a unique name for each column with AS.")));
 	}
 	for (int i = 0; i < rule->identified_by.count; i++)
 	{
@@ -517,7 +517,7 @@ ha_finding_check(const HaRule *rule, TupleDesc form)
 		if (named == 0 || named == column || named == since_column(form))
 			ereport(ERROR,
 					(errcode(ERRCODE_UNDEFINED_COLUMN),
-					 errmsg("identified_by names \"%s\", which is no label of the query",
+					 errmsg("identified_by lists \"%s\", which is not a label of the query",
 							rule->identified_by.word[i])));
 	}
 }
@@ -691,7 +691,8 @@ fill_in(const HaRule *rule, const Row *row, HaFinding *finding)
 
 		whole = whole &&
 			(text != NULL || i == column || i == since || !ha_finding_identifies(rule, SPI_fname(form, i)));
-		if (text != NULL && i == column_of(form, "reason") && !ha_finding_identifies(rule, "reason"))
+		if (text != NULL && (i == column_of(form, "reason") || i == column_of(form, "reason_zh")) &&
+			!ha_finding_identifies(rule, SPI_fname(form, i)))
 			text = shorten_reason(text);
 		if (text != NULL && text[0] != '\0')
 			add_label(rule, finding, ha_words_clip(SPI_fname(form, i), HA_FINDING_SIZE(label[0].name)),
@@ -736,7 +737,7 @@ take_rows(const HaRule *rule, const Row *rows, HaOutcome *outcome)
 		if (finding->level == HA_LEVEL_UNKNOWN)
 		{
 			outcome->partial |= nameless;
-			outcome->why = "a value is NULL or NaN: an alert about that row neither begins nor ends";
+			outcome->why = "a row has the value NULL or NaN, so its alert can neither fire nor resolve";
 		}
 		if (finding->level != HA_LEVEL_CLEAR && outcome->count == HA_RULE_ROWS_MAX)
 		{
@@ -760,11 +761,11 @@ ha_finding_collect(const HaRule *rule, HaOutcome *outcome)
 	ha_finding_check(rule, SPI_tuptable->tupdesc);
 	outcome->known = SPI_processed > 0 || !rule->expect_rows;
 	if (!outcome->known)
-		outcome->why = "its query returned no rows";
+		outcome->why = "the rule's query returned no rows";
 	if (SPI_processed == HA_FINDING_ROWS_READ_MAX)
 	{
 		outcome->partial = true;
-		outcome->why = psprintf("only the first %d rows of the query are looked at", HA_FINDING_ROWS_READ_MAX);
+		outcome->why = psprintf("only the first %d rows of the query were evaluated", HA_FINDING_ROWS_READ_MAX);
 	}
 	for (uint64 i = 0; i < SPI_processed; i++)
 		rows[i] = row_of(rule, i, column);
@@ -839,11 +840,10 @@ with_database(const HaRule *rule, const char *remedy, const char *database)
 	const HaDatabase *place = rule->databases.count > 0 ? ha_job_database(database) : NULL;
 
 	if (place != NULL && place->state < HA_DATABASE_VERSION_1_1)
-		return psprintf("-- in a shell: pg_haops report%s%s",
-						quote_identifier(database) == database ? " --database " : "",
+		return psprintf("-- shell: pg_haops report%s%s", quote_identifier(database) == database ? " --database " : "",
 						quote_identifier(database) == database ? database : "");
 	if (rule->databases.count > 0 && quote_identifier(database) != database)
-		return psprintf("%s -- in that database", remedy);
+		return psprintf("%s -- psql -d DBNAME", remedy);
 	return psprintf("%s -- psql -d %s", remedy, rule->databases.count > 0 ? database : ha_guc_database);
 }
 

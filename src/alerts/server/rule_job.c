@@ -60,12 +60,13 @@ get_rule(StringInfo request, HaRule *rule)
 
 	ha_job_put_text(converted_back, rule->query);
 	if (strcmp(converted_back->data, sent) != 0)
-		return psprintf("its query has characters that the encoding %s lacks", GetDatabaseEncodingName());
+		return psprintf("the rule's query contains characters that do not exist in encoding %s",
+						GetDatabaseEncodingName());
 	/* CONNECT may be all that protects what a database grants to PUBLIC. */
 	if (rule->owner != NULL &&
 		!DatumGetBool(DirectFunctionCall3(has_database_privilege_id_id, ObjectIdGetDatum(owner),
 										  ObjectIdGetDatum(MyDatabaseId), CStringGetTextDatum("CONNECT"))))
-		return psprintf("its owner \"%s\" lacks the CONNECT privilege", rule->owner);
+		return psprintf("the rule's owner \"%s\" lacks the CONNECT privilege", rule->owner);
 	return NULL;
 }
 

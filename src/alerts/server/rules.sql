@@ -11,7 +11,8 @@ CREATE VIEW haops_internal.alert_slot AS
 		a.labels ->> 'node' IN (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS here
 	FROM haops_internal.alert a
 	WHERE a.ended_at IS NULL AND a.fired_at IS NOT NULL AND a.rule IN ('local_slot_unread', 'local_slot_lost');
-COMMENT ON VIEW haops_internal.alert_slot IS 'slots that were told as those of one node: they stay with that rule';
+COMMENT ON VIEW haops_internal.alert_slot IS
+'slots with a firing alert of a rule for local slots; they stay with that rule';
 GRANT SELECT ON haops_internal.alert_slot TO pg_monitor;
 
 -- Of WAL from before the primary's start only a least age is known. That can begin an alert, and lowers or ends none.
@@ -28,7 +29,7 @@ AS $$
 		WHERE a.rule = r.name AND a.labels ->> 'node' = $1 AND a.severity = 'critical' LIMIT 1))
 $$;
 COMMENT ON FUNCTION haops_internal.lag_at_least(text, text) IS
-'the least lag in a note of haops.replication_lag; NULL: none, or too little to judge by';
+'the minimum lag in a note of haops.replication_lag; NULL: none, or too small to decide an alert';
 GRANT EXECUTE ON FUNCTION haops_internal.lag_at_least(text, text) TO pg_monitor, haops_operator;
 
 CREATE FUNCTION haops_internal.failing_hook() RETURNS text
@@ -48,9 +49,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		END FROM haops.events e WHERE e.kind IN ('member', 'member-added') AND e.about = c.member LIMIT 1))) s (since)
 		WHERE NOT c.this_server$$,
 	'{node} has been down for {value}',
-	'The cluster runs without it. Start it again, or remove it with pg_haops leave.',
+	'The cluster is running without this member. Start the member again, or remove it with pg_haops leave.',
 	'{node} 已持续宕机 {value}',
-	'集群在缺少它的情况下运行。请重新启动它，或用 pg_haops leave 将其移除。',
+	'集群目前缺少该成员。请重新启动该成员，或用 pg_haops leave 将其移除。',
 	'pg_haops status'),
 (true, 'standby_needs_clone', 'critical', '>', 0, NULL, NULL, NULL,
 	'30 s', '1 min', '15 s', 'leader', '{node}', '{}', '{}',
@@ -59,10 +60,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		l.last_seen IS NOT NULL) THEN (l.state = 'wal_missing')::int END AS value,
 		coalesce((SELECT 'pg_haops reinit ' || c.member FROM haops.cluster c WHERE c.member = l.standby),
 			'TABLE haops_brief.replication_lag;') AS remedy FROM haops.replication_lag l$$,
-	'{node} can''t follow, and needs a new copy',
+	'{node} cannot follow the leader and must be cloned again',
 	'The standby cannot take over, and its queries return stale data. Clone it from the leader.',
-	'{node} 无法跟随，需要重新克隆',
-	'它无法接管，查询看到的是旧数据。请从主库重新克隆。',
+	'{node} 无法跟随主库，需要重新克隆',
+	'该备库无法接管，其上的查询会读到旧数据。请从主库重新克隆。',
 	'{remedy}'),
 (true, 'standby_no_wal', 'critical', '>', 0, NULL, NULL, NULL,
 	'1 min', '1 min', '15 s', 'leader', '{node}', '{member_down, standby_needs_clone}', '{node}',
@@ -77,18 +78,19 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node} is running, but receives no WAL',
 	'The standby is falling behind, and a failover to it would lose commits. Check its log.',
 	'{node} 在运行，但没有接收 WAL',
-	'它的数据正在落后，切换到它会丢失缺少的部分。原因见其日志。',
+	'该备库的延迟在持续增大，故障切换到该备库会丢失已提交的事务。请检查其日志。',
 	'pg_haops status'),
 (true, 'volume_lost', 'critical', '>', 0, NULL, NULL, NULL,
 	'15 s', '1 min', '15 s', 'leader', '{node}', '{member_down}', '{node}',
 	$$SELECT c.member AS node,
 		CASE WHEN c.member IN (SELECT member FROM haops_internal.member_blocks() WHERE code = 'volume_lost') THEN 1
 		WHEN c.this_server OR c.last_seen < '10 s' AND c.state <> 'unknown' THEN 0 END AS value FROM haops.cluster c$$,
-	'{node}: the volume of a tablespace is blank or old',
+	'{node}: the volume of a tablespace is empty or out of date',
 	'Queries on that tablespace fail or return stale rows. If the member is the leader, run pg_haops switchover. Then '
 	'mount the correct volume, or clone the member.',
 	'{node}：某个表空间的存储卷为空或已过时',
-	'在该节点上查询其中的表会失败或读到旧数据。若它是主库，请执行 pg_haops switchover。然后挂载正确的卷，或重新克隆该成员。',
+	'查询该表空间中的表会失败或读到旧数据。若该成员是主库，请先执行 pg_haops switchover。然后挂载正确的存储卷，'
+	'或重新克隆该成员。',
 	'pg_haops doctor'),
 (true, 'lag_seconds', 'warning', '>', 30, 300, 10, 'seconds',
 	'2 min', '1 min', '15 s', 'leader', '{node}',
@@ -102,7 +104,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'Queries on the standby return stale data, and a failover to it takes longer. Check its disk, long queries and '
 	'the network.',
 	'{node} 落后 {value}',
-	'备库查询看到旧数据，切换到它会更慢。请检查其磁盘、长查询和网络。',
+	'该备库上的查询会读到旧数据，故障切换到该备库也会更慢。请检查其磁盘、长查询和网络。',
 	'TABLE haops_brief.replication_lag;'),
 (true, 'lag_bytes', 'warning', '>', 67108864, 1073741824, 33554432, 'bytes',
 	'3 min', '1 min', '15 s', 'leader', '{node}',
@@ -117,17 +119,17 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'Queries on the standby return stale data, and a failover to it takes longer. Check its disk, long queries and '
 	'the network.',
 	'{node} 落后 {value} 的 WAL',
-	'备库查询看到旧数据，切换到它会更慢。请检查其磁盘、长查询和网络。',
+	'该备库上的查询会读到旧数据，故障切换到该备库也会更慢。请检查其磁盘、长查询和网络。',
 	'TABLE haops_brief.replication_lag;'),
 (true, 'replay_paused', 'warning', '>', 0, NULL, NULL, NULL, '1 min', '1 min', '15 s', 'leader', '{node}', '{}', '{}',
 	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining', 'wal_missing') AND (l.pid IS NOT NULL OR
 		l.last_seen IS NOT NULL) THEN (l.state = 'paused')::int END AS value FROM haops.replication_lag l$$,
 	'{node}: replay is paused',
-	'Somebody called pg_wal_replay_pause(), perhaps to recover lost data, or a setting is too low (see the standby''s '
-	'log). Find the cause before you run pg_wal_replay_resume().',
+	'A user called pg_wal_replay_pause(), perhaps to recover lost data, or a setting is lower than on the leader '
+	'(see the standby''s log). Find the cause before you run pg_wal_replay_resume().',
 	'{node}：回放已暂停',
-	'有人调用了 pg_wal_replay_pause()（可能为了找回主库丢失的数据），或参数过小（见该节点日志）。执行 '
-	'pg_wal_replay_resume() 之前请先确认原因。',
+	'有用户调用了 pg_wal_replay_pause()（可能是为了找回丢失的数据），或某个参数的值低于主库（见该备库的日志）。'
+	'请先确认原因，再执行 pg_wal_replay_resume()。',
 	'TABLE haops_brief.replication_lag;'),
 (true, 'slot_unread', 'warning', '>', 1073741824, NULL, 536870912, 'bytes',
 	'5 min', '2 min', '1 min', 'leader', '{slot}', '{slot_in_danger, slot_lost}', '{slot}',
@@ -136,12 +138,12 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		'^(pg_haops(_|$)|local_|haops_backup$)' AND s.state <> 'unused' AND (s.slot NOT IN (
 			SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_unread') OR s.slot IN (
 			SELECT labels ->> 'slot' FROM haops.alerts WHERE rule = 'slot_unread' AND fired_at IS NOT NULL))$$,
-	'{node}: slot {slot} keeps {value} of unread WAL',
+	'{node}: slot {slot} retains {value} of unread WAL',
 	'Retained WAL is filling the disk. Start the slot''s consumer, or check why it lags; a long transaction can also '
 	'hold it back. Drop the slot only if it is no longer needed: the consumer would have to copy everything again.',
 	'{node}：复制槽 {slot} 保留了 {value} 未读取的 WAL',
-	'在它被读取之前，磁盘会持续增长。请启动它的读取者，或检查其落后的原因；长事务也会拖住它。'
-	'只有确认不再使用时才能删除该槽，否则读取者需要重新全量同步。',
+	'保留的 WAL 正在占满磁盘。请启动该复制槽的消费端，或检查其落后的原因；长事务也会阻止复制槽推进。'
+	'确认不再需要后才能删除该复制槽，否则消费端需要重新全量同步。',
 	'TABLE haops_brief.replication_slots;'),
 (true, 'slot_in_danger', 'warning', '>', 0, 95, NULL, 'percent',
 	'0', '2 min', '30 s', 'leader', '{slot}', '{slot_lost}', '{slot}',
@@ -149,11 +151,12 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		s.slot, CASE s.state WHEN 'losing' THEN 100 WHEN 'near' THEN 100.0 * s.retained_bytes /
 		(s.retained_bytes + s.safe_bytes) END AS value FROM haops.replication_slots s WHERE s.slot !~
 		'^(pg_haops(_|$)|local_|haops_backup$)' AND s.state IN ('near', 'losing', 'lost')$$,
-	'{node}: slot {slot} keeps {value} of its WAL limit',
+	'{node}: slot {slot} has reached {value} of its WAL retention limit',
 	'At 100 % the slot is lost, and its consumer must copy everything again. Let the consumer catch up, or raise '
 	'max_slot_wal_keep_size if the disk has room.',
 	'{node}：复制槽 {slot} 保留的 WAL 已达上限的 {value}',
-	'达到 100 % 后该槽将失效，读取者需要重新全量同步。请让它尽快读取，或在磁盘允许时调大 max_slot_wal_keep_size。',
+	'达到 100 % 后该复制槽将失效，消费端需要重新全量同步。请让消费端尽快追平，或在磁盘空间允许时调大 '
+	'max_slot_wal_keep_size。',
 	'TABLE haops_brief.replication_slots;'),
 (true, 'slot_lost', 'critical', NULL, NULL, NULL, NULL, NULL, '0', '1 min', '30 s', 'leader', '{slot}', '{}', '{}',
 	$$SELECT (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS slot_on,
@@ -164,7 +167,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'The consumer must copy everything again with a new slot, unless it is a standby that finds the WAL in an '
 	'archive.',
 	'{node}：复制槽 {slot} 已失效',
-	'它的读取者需要用新的槽重新全量同步，除非它是能从归档取得所缺 WAL 的备库。',
+	'消费端需要用新的复制槽重新全量同步；能从归档取得所缺 WAL 的备库除外。',
 	'TABLE haops_brief.replication_slots;'),
 -- These slots stay with their server when another one leads. One that a standby has brought into the lead is the
 -- business of the rules above, unless it was told here.
@@ -175,12 +178,12 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		OR s.retained_bytes <= (SELECT coalesce(r.end_threshold, r.threshold) FROM haops.alert_rule r
 			WHERE r.name = 'local_slot_unread') THEN s.retained_bytes END AS value FROM haops.replication_slots s
 		WHERE s.slot !~ '^(pg_haops(_|$)|haops_backup$)' AND s.state <> 'unused'$$,
-	'{node}: slot {slot} keeps {value} of unread WAL',
+	'{node}: slot {slot} retains {value} of unread WAL',
 	'Retained WAL is filling the disk. Start the slot''s consumer, or check why it lags; a long transaction can also '
 	'hold it back. Drop the slot only if it is no longer needed: the consumer would have to copy everything again.',
 	'{node}：复制槽 {slot} 保留了 {value} 未读取的 WAL',
-	'在它被读取之前，磁盘会持续增长。请启动它的读取者，或检查其落后的原因；长事务也会拖住它。'
-	'只有确认不再使用时才能删除该槽，否则读取者需要重新全量同步。',
+	'保留的 WAL 正在占满磁盘。请启动该复制槽的消费端，或检查其落后的原因；长事务也会阻止复制槽推进。'
+	'确认不再需要后才能删除该复制槽，否则消费端需要重新全量同步。',
 	'TABLE haops_brief.replication_slots;'),
 (true, 'local_slot_lost', 'critical', '>', 0, NULL, NULL, NULL,
 	'0', '1 min', '30 s', 'every node', '{slot}', '{}', '{}',
@@ -192,7 +195,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'The consumer must copy everything again with a new slot, unless it is a standby that finds the WAL in an '
 	'archive.',
 	'{node}：复制槽 {slot} 已失效',
-	'它的读取者需要用新的槽重新全量同步，除非它是能从归档取得所缺 WAL 的备库。',
+	'消费端需要用新的复制槽重新全量同步；能从归档取得所缺 WAL 的备库除外。',
 	'TABLE haops_brief.replication_slots;'),
 (true, 'archive_failing', 'critical', '>', 0, NULL, NULL, NULL,
 	'5 min', '2 min', '30 s', 'leader', '{leader}', '{}', '{}',
@@ -200,31 +203,34 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		pg_size_pretty(a.ready_bytes) AS size, now() - a.oldest_ready_age AS since, CASE WHEN a.severity <>
 		'ok' OR a.oldest_ready_age > '5 min' THEN 1 WHEN a.last_archived_at IS NOT NULL OR
 		a.ready_files = 0 THEN 0 END AS value FROM haops.wal_archiving a WHERE a.state <> 'off'$$,
-	'{node}: WAL archiving fails, and {size} pile up',
+	'{node}: WAL archiving is failing, with {size} waiting to be archived',
 	'Recent commits cannot be restored from the archive, and pg_wal grows. The archive command fails (see the log), '
 	'hangs, is too slow or is not set.',
 	'{node}：WAL 归档失败，{size} 等待归档',
-	'无法用归档恢复到当前时间点，pg_wal 会持续增长。归档命令失败（见日志）、卡住、太慢或没有设置。',
+	'最近的提交无法从归档恢复，pg_wal 会持续增长。原因可能是归档命令失败（见日志）、卡住、太慢或未设置。',
 	'TABLE haops_brief.wal_archiving;'),
 (true, 'archive_hole', 'critical', '>', 0, NULL, NULL, NULL, '0', '0', '30 s', 'leader', '{from_lsn}', '{}', '{}',
 	$$SELECT 1 AS value, hole_from AS from_lsn, hole_until AS to_lsn, hole_at AS since,
 		CASE WHEN hole_refused THEN 'The archive may hold a partial copy: compare it with '
 			|| 'unarchived/ in the state directory of the member that took over.'
 			ELSE 'The new leader no longer had these files.' END AS cause,
-		CASE WHEN hole_refused THEN '归档拒收这些文件，其中的副本可能不完整。请与接任成员状态目录中的 unarchived/ 比较。'
+		CASE WHEN hole_refused THEN
+			'归档拒收这些文件，其中的副本可能不完整。请与接任成员状态目录中的 unarchived/ 比较。'
 			ELSE '新主库已没有这些文件。' END AS cause_zh
 		FROM haops_internal.archive_progress() WHERE hole_at > now() - interval '1 day'$$,
 	'WAL from {from_lsn} to {to_lsn} could not be archived after a change of leader',
-	'A restore from an earlier backup can stop there, so take a base backup now. {cause} This alert ends after a day.',
+	'A restore from an earlier backup may stop at this gap, so take a base backup now. {cause} This alert ends '
+	'after one day.',
 	'主库变更后，{from_lsn} 到 {to_lsn} 的 WAL 未能归档',
-	'从更早的备份恢复可能止于此处，请立即做一次基础备份。{cause_zh}此告警在一天后结束。',
+	'从更早的备份恢复时可能停在该缺口处，请立即做一次基础备份。{cause_zh}此告警在一天后结束。',
 	'TABLE haops_brief.wal_archiving;'),
 (true, 'hook_failing', 'critical', '>', 0, NULL, NULL, NULL, '30 s', '0', '15 s', 'every node', '{hook}', '{}', '{}',
 	$$SELECT 'on_' || h AS hook, 1 AS value FROM haops_internal.failing_hook() h WHERE h IS NOT NULL$$,
 	'{node}: the hook {hook} keeps failing',
-	'If it moves an address, clients may not reach the leader. It is retried; the server log has its output.',
+	'If this hook moves an IP address, clients may be unable to reach the leader. The hook is retried; its output '
+	'is in the server log.',
 	'{node}：钩子 {hook} 持续失败',
-	'如果它负责切换地址，客户端可能无法连接主库。系统会继续重试，其输出见服务器日志。',
+	'如果该钩子负责切换 IP 地址，客户端可能无法连接主库。钩子会继续重试，其输出见服务器日志。',
 	'pg_haops events'),
 (true, 'disk_used', 'warning', '>', 80, 90, 75, 'percent', '0', '5 min', '1 min', 'every node', '{path}', '{}', '{}',
 	$$SELECT DISTINCT ON (d.filesystem) d.path, pg_size_pretty(d.free_bytes) AS free, d.used_percent AS value FROM
@@ -233,7 +239,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'When the disk is full, writes fail or PostgreSQL stops. Check for WAL retained by slots or archiving, temporary '
 	'files and growing tables.',
 	'{node}：{path} 所在磁盘已用 {value}，剩余 {free}',
-	'写满后写入会失败，或 PostgreSQL 会停止。请检查保留 WAL 的复制槽和归档、临时文件以及增长的表。',
+	'磁盘写满后，写入会失败或 PostgreSQL 会停止。请检查复制槽或归档保留的 WAL、临时文件以及持续增长的表。',
 	'TABLE haops_brief.disk_space;'),
 (true, 'checksum_failure', 'critical', '>', 0, NULL, NULL, NULL,
 	'0', '0', '1 min', 'every node', '{datid}', '{}', '{}',
@@ -247,10 +253,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}: a damaged page was read in database {database}',
 	'The disk or memory returned corrupt data; the log names the file. Check the machine. In a cluster, switch over '
 	'if this is the leader, and run pg_haops reinit {node}; otherwise restore a backup. After the repair, clear the '
-	'alert with pg_stat_reset() in that database (OID {datid}) there.',
+	'alert by running pg_stat_reset() in that database (OID {datid}) on this node.',
 	'{node}：数据库 {database} 读到了损坏的页面',
-	'磁盘或内存返回了错误的数据，文件名见日志。请检查主机。集群中：如果它是主库请先切换，再执行 pg_haops reinit {node}；'
-	'单机请从备份恢复。告警会一直保留，直到修复后在该节点的该数据库（OID {datid}）中执行 pg_stat_reset()。',
+	'磁盘或内存返回了损坏的数据，文件名见日志。请检查主机。在集群中，若该节点是主库请先做计划切换，再执行 pg_haops '
+	'reinit {node}；单机请从备份恢复。修复后，在该节点的该数据库（OID {datid}）中执行 pg_stat_reset() 以清除告警。',
 	'TABLE haops.checksum_failures;'),
 (true, 'setting_pending', 'info', NULL, NULL, NULL, NULL, NULL, '0', '0', '10 min', 'every node', '{}', '{}', '{}',
 	$$SELECT string_agg(p.name, ', ' ORDER BY p.name) AS names FROM haops.settings_pending p HAVING count(*) > 0$$,
@@ -264,19 +270,20 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT string_agg(DISTINCT d.name, ', ') AS names, CASE WHEN count(*) > 0 THEN 1 WHEN NOT EXISTS (
 		SELECT FROM haops_internal.member_settings m WHERE m.fault IS NOT NULL) THEN 0 END AS value
 		FROM haops.settings_drift d$$,
-	'the members differ in {names}',
+	'settings differ between members: {names}',
 	'A failover would change these settings for all clients.',
 	'成员之间的参数不一致：{names}',
-	'切换后会改变所有客户端的行为。',
+	'故障切换后，这些参数的变化会影响所有客户端。',
 	'pg_haops config diff'),
 (true, 'commits_wait', 'critical', NULL, NULL, NULL, NULL, NULL,
 	'15 s', '15 s', '5 s', 'leader', '{}', '{}', '{}',
 	$$SELECT value FROM haops_internal.stall$$,
-	'no writes: commits wait for standbys',
-	'Too few standbys follow the leader. Bring one back, or lower N with pg_haops sync K --at-least N. If '
-	'synchronous_standby_names was set by hand, revert it.',
+	'writes are blocked: commits are waiting for standbys',
+	'Too few standbys follow the leader. Bring a standby back, or require fewer with pg_haops sync K --at-least N. '
+	'If synchronous_standby_names was set manually, revert that change.',
 	'集群暂不可写：提交正在等待备库',
-	'跟随主库的备库不足。请恢复备库，或用 pg_haops sync K --at-least N 调低 N。如果手工设置了 synchronous_standby_names，请撤销。',
+	'跟随主库的备库不足。请恢复备库，或用 pg_haops sync K --at-least N 减少所需的备库数。如果手工设置过 '
+	'synchronous_standby_names，请撤销该修改。',
 	'pg_haops status'),
 (true, 'commit_hangs', 'critical', '>', 30, NULL, 10, 'seconds',
 	'0', '1 min', '5 s', 'leader', '{}', '{commits_wait}', '{}',
@@ -285,8 +292,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'A synchronous standby is not confirming commits. With synchronous_commit = remote_apply, check it for a long '
 	'query or paused replay. Canceling a waiting commit does not roll it back.',
 	'提交被备库阻塞已有 {value}',
-	'同步备库未确认这些提交。若 synchronous_commit = remote_apply，备库上的长查询或暂停的回放会阻塞提交，请将其结束。'
-	'取消提交并不会将其撤销。',
+	'同步备库没有确认提交。若 synchronous_commit = remote_apply，请检查该备库上是否有长查询或回放是否已暂停。'
+	'取消等待中的提交不会回滚该事务。',
 	'TABLE haops_brief.replication_lag;'),
 (true, 'channel_failing', 'warning', '>', 0, NULL, NULL, NULL,
 	'1 min', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',
@@ -297,10 +304,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		THEN NULL WHEN c.state IN ('failing', 'broken') OR c.state = 'held' AND c.oldest < now() - interval '1 min'
 			THEN 1
 		WHEN c.tried_at IS NOT NULL AND c.state <> 'unusable' THEN 0 END AS value FROM haops.alert_channel c$$,
-	'{node}: channel {channel} gets no messages',
+	'{node}: messages to channel {channel} are not being delivered',
 	'Notifications are retried until the receiver confirms them. The cause: {answer}',
 	'{node}：消息无法发送到通道 {channel}',
-	'该通道没有确认任何消息；未确认的消息会一直重发。原因：{answer_zh}。',
+	'通知会持续重发，直到接收方确认。原因：{answer_zh}。',
 	'SELECT haops.test_alert(''{channel}'');'),
 (true, 'recipient_refused', 'warning', '>', 0, NULL, NULL, NULL,
 	'0', '5 min', '15 s', 'leader', '{channel}', '{}', '{}',
@@ -324,7 +331,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}: the file of channel {channel} has an error',
 	'This node cannot send to the channel, now or after a failover. The cause: {answer}',
 	'{node}：通道 {channel} 的配置文件有错误',
-	'该节点现在和切换之后都无法向它发送消息。原因：{answer_zh}。',
+	'该节点无法向此通道发送消息，故障切换后也是如此。原因：{answer_zh}。',
 	'TABLE haops.alert_channel;'),
 (true, 'samples_stale', 'warning', '>', 900, NULL, NULL, 'seconds',
 	'0', '1 min', '5 min', 'leader', '{database}', '{}', '{}',
@@ -334,7 +341,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}: no sample of database {database} for {value}',
 	'Rules based on rates do not work until sampling resumes.',
 	'{node}：数据库 {database} 已 {value} 没有采样',
-	'在此期间，基于速率的规则不起作用。',
+	'采样恢复之前，基于速率的规则不起作用。',
 	'TABLE haops.monitor;'),
 -- Superusers take the places that are kept for members, too. Then connections_used can't be asked there:
 -- this one tells it, unless that one has.
@@ -352,7 +359,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'The leader cannot connect either, so no other alert for this node fires or resolves. Check which clients hold '
 	'the connections.',
 	'{node}：连接已用尽，新连接被拒绝',
-	'主库也无法连接它，因此该节点的其他告警既不触发也不恢复。请检查是谁占用了连接。',
+	'主库也无法连接该节点，因此该节点的其他告警既不会触发也不会恢复。请检查哪些客户端占用了连接。',
 	''),
 (true, 'rule_not_evaluated', 'warning', '>', 0, NULL, NULL, NULL,
 	'10 min', '1 min', '1 min', 'leader', '{node}', '{}', '{}',
@@ -367,9 +374,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			AND e.node NOT IN (SELECT c.member FROM haops.cluster c WHERE c.last_seen > '10 s')) s (seen)
 		WHERE (NOT e.known OR haops_internal.classify('evaluation', e.why) = 'too_many_rows')
 			AND e.rule <> 'rule_not_evaluated' GROUP BY e.node$$,
-	'{node}: rules can''t be evaluated: {names}',
+	'{node}: could not evaluate alert rules: {names}',
 	'Alerts of these rules may fail to fire or resolve. The cause: {why}',
-	'{node}：规则无法评估：{names}',
+	'{node}：无法执行告警规则：{names}',
 	'这些规则的告警可能漏报或无法恢复。原因：{why_zh}。',
 	'TABLE haops.alert_evaluation;');
 
@@ -384,8 +391,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			AND (c.state IN ('silent', 'unknown') OR c.last_seen > '2 s') THEN e.time - '3.5 s'::interval
 		END FROM haops.events e WHERE e.kind IN ('member', 'member-added') AND e.about = c.member LIMIT 1))) s (since)
 		WHERE NOT c.this_server$$,
-	'{node} is down, for {value}',
+	'{node} has been down for {value}',
 	'The member has failed, was stopped or is unreachable. Once started, it rejoins automatically.',
 	'{node} 已宕机 {value}',
-	'它故障、被停止或失联。重新启动后，它会自动重新加入。',
+	'该成员发生故障、已被停止或网络不通。启动后会自动重新加入集群。',
 	'pg_haops status', '{}');

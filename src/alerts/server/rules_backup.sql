@@ -4,7 +4,7 @@ CREATE VIEW haops_internal.backups_unseen AS
 	SELECT NULL::integer AS value FROM haops_internal.backup_server s
 	WHERE s.reason IS NOT NULL AND (s.state = 'receiving' OR NOT EXISTS (TABLE haops_internal.backup));
 COMMENT ON VIEW haops_internal.backups_unseen IS
-'an unknown value while the backup server has trouble with its repository: what it lists may not be all';
+'one NULL value while the backup server cannot read its repository, so that its list of backups may be incomplete';
 GRANT SELECT ON haops_internal.backups_unseen TO pg_monitor;
 
 CREATE FUNCTION haops_internal.days_without(rule text, last timestamptz) RETURNS numeric
@@ -16,7 +16,7 @@ AS $$
 	WHERE last IS NOT NULL OR days > (SELECT r.threshold FROM haops.alert_rule r WHERE r.name = rule)
 $$;
 COMMENT ON FUNCTION haops_internal.days_without(text, timestamptz) IS
-'days since the last success; without one only a least number is known, which begins an alert, and else is NULL';
+'days since the last success; if there was none, days since backups began, or NULL while that is below the threshold';
 GRANT EXECUTE ON FUNCTION haops_internal.days_without(text, timestamptz) TO pg_monitor, haops_operator;
 
 INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold, critical_threshold, end_threshold,
@@ -27,10 +27,12 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT extract(epoch FROM now() - s.last_seen)::int AS value, s.last_seen AS since FROM haops.backup_server
 		s$$,
 	'the backup server has not reported for {value}',
-	'No backups are taken, and WAL may pile up on the members. Look at its machine and its log; after pg_haops '
-	'rotate-key it needs a new key. If it is gone for good: SELECT haops.forget_backup_server().',
-	'备份服务器已 {value} 没有报告',
-	'备份已停止，WAL 可能在各节点堆积。请检查其主机和日志；执行 pg_haops rotate-key 后它需要新的密钥。',
+	'No backups are being taken, and WAL may accumulate on the members. Check the backup server''s machine and log; '
+	'after pg_haops rotate-key, the backup server needs a new key. If it was removed permanently, run SELECT '
+	'haops.forget_backup_server().',
+	'备份服务器已 {value} 没有上报状态',
+	'备份已停止，WAL 可能在各节点堆积。请检查备份服务器的主机和日志；执行 pg_haops rotate-key 后，'
+	'备份服务器需要新的密钥。若已永久下线，请执行 SELECT haops.forget_backup_server()。',
 	'TABLE haops_brief.backup_server;'),
 (true, 'backup_server_behind', 'warning', '>', 67108864, NULL, 33554432, 'bytes',
 	'6 min', '2 min', '1 min', 'leader', '{}', '{backup_server_silent, backup_server_stalled}', '{}',
@@ -43,7 +45,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'backup_server_stalled', 'critical', NULL, NULL, NULL, NULL, NULL,
 	'5 min', '2 min', '1 min', 'leader', '{}', '{backup_server_silent}', '{}',
 	$$SELECT s.reason, haops_internal.error_zh(s.reason, 'haops.backup_server') AS reason_zh, s.since,
-		CASE s.state WHEN 'receiving' THEN 'can not use its repository' ELSE 'stores no WAL' END AS fact,
+		CASE s.state WHEN 'receiving' THEN 'cannot use its repository' ELSE 'is not storing WAL' END AS fact,
 		CASE s.state WHEN 'receiving' THEN '无法使用备份库' ELSE '没有保存 WAL' END AS fact_zh
 		FROM haops.backup_server s WHERE s.reason IS NOT NULL$$,
 	'the backup server {fact}',
@@ -59,8 +61,9 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 				AND told.labels ->> 'after' = date_trunc('second', w.to_time AT TIME ZONE 'UTC') || ' UTC'
 				AND greatest(n.from_time, told.fired_at) < now() - interval '1 day')
 		UNION ALL SELECT value, NULL, NULL FROM haops_internal.backups_unseen$$,
-	'the time after {after} can not be restored, up to the next backup',
-	'WAL is missing or damaged. Unless a later backup exists, one is taken at once. This alert ends a day later.',
+	'cannot restore to any time between {after} and the next backup',
+	'WAL is missing or damaged. If no later backup exists, a full backup starts at once. This alert ends one day '
+	'later.',
 	'{after} 之后到下一次备份之间的时间点无法恢复',
 	'WAL 缺失或损坏。若之后还没有备份，将立即执行全量备份。此告警在一天后结束。',
 	'TABLE haops.restore_windows;'),
@@ -73,21 +76,22 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			OR haops_internal.classify('backup', b.reason) = 'gone'
 			OR b.backup IN (SELECT labels ->> 'backup' FROM haops.alerts WHERE rule = 'backup_damaged')
 		UNION ALL SELECT NULL, NULL, NULL, value FROM haops_internal.backups_unseen$$,
-	'backup {backup} can not be restored',
-	'Incremental backups based on it are also unusable. After a repair run pg_haops backups --verify; to discard the '
-	'backup, remove its folder and notes/{backup}.json. The cause: {reason}',
+	'backup {backup} cannot be restored',
+	'Incremental backups based on this backup are also unusable. After a repair, run pg_haops backups --verify. To '
+	'discard the backup, remove its directory and notes/{backup}.json. The cause: {reason}',
 	'备份 {backup} 无法用于恢复',
-	'基于它的增量备份同样不可用。修复后请执行 pg_haops backups --verify；若放弃它，'
-	'请删除其目录以及 notes/{backup}.json。原因：{reason_zh}。',
+	'基于该备份的增量备份同样不可用。修复后请执行 pg_haops backups --verify；若要放弃该备份，请删除其目录以及 '
+	'notes/{backup}.json。原因：{reason_zh}。',
 	'TABLE haops.restore_windows;'),
 (true, 'backup_bad_pages', 'critical', '>', 0, NULL, NULL, NULL, '0', '0', '1 min', 'leader', '{}', '{}', '{}',
-	$$SELECT 1 AS value, b.backup, b.reason, substring(b.reason FROM '[^:]*$') AS files
+	$$SELECT 1 AS value, b.backup, b.reason, coalesce(btrim(substring(b.reason FROM '[^:]*/[^:]*$')), '-') AS files
 		FROM (SELECT * FROM haops.backups WHERE state IN ('good', 'proven') LIMIT 1) b WHERE b.reason IS NOT NULL
 		UNION ALL SELECT value, NULL, NULL, NULL FROM haops_internal.backups_unseen$$,
 	'the database has damaged pages, and so has backup {backup}',
-	'Restore the affected tables from an earlier backup, then take a full backup. The backup was kept, but {reason}',
+	'Restore the affected tables from an earlier backup, then take a full backup. The backup was kept. Details: '
+	'{reason}',
 	'数据库存在损坏的页面，备份 {backup} 中同样如此',
-	'请从更早的备份恢复受影响的表，然后执行全量备份。校验和错误的文件：{files}。',
+	'请从更早的备份恢复受影响的表，然后执行全量备份。该备份已保留。校验和错误的文件：{files}（详见 haops.backups）。',
 	'TABLE haops_brief.backups;'),
 (true, 'backup_failing', 'warning', '>', 0, NULL, NULL, NULL,
 	'30 min', '2 min', '1 min', 'leader', '{}', '{backup_server_silent, backup_server_stalled}', '{}',
@@ -98,7 +102,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			AND haops_internal.classify('backup', reason) IS DISTINCT FROM 'gone' LIMIT 1) b
 		WHERE b.state = 'failed'
 		UNION ALL SELECT value, NULL, NULL FROM haops_internal.backups_unseen$$,
-	'backups fail',
+	'backups are failing',
 	'The backup is retried at least every ten minutes. The cause: {reason}',
 	'备份持续失败',
 	'到期的备份至少每十分钟重试一次。原因：{reason_zh}。',
@@ -108,7 +112,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT haops_internal.days_without('backup_old', (SELECT max(b.started) FROM haops.backups b
 		WHERE b.kind = 'full' AND b.state IN ('good', 'proven'))) AS value FROM haops.backup_server$$,
 	'there has been no good full backup for {value} days',
-	'A restore would take long, or fail. The log of the backup server says why.',
+	'A restore would be slow or would fail. See the backup server''s log for the cause.',
 	'已 {value} 天没有可用的全量备份',
 	'恢复会很慢，甚至失败。原因见备份服务器的日志。',
 	'TABLE haops_brief.backups;'),
@@ -119,7 +123,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		DESC, started DESC LIMIT 1) UNION (SELECT * FROM tried WHERE target = 'latest'
 			AND backup = (SELECT max(backup) FROM tried) ORDER BY started DESC LIMIT 1)) d WHERE d.verdict = 'failed'
 		UNION ALL SELECT NULL, NULL, NULL, NULL FROM haops.backup_server WHERE NOT EXISTS (TABLE tried)$$,
-	'a restore drill of backup {backup} has failed',
+	'a restore drill of backup {backup} failed',
 	'The damage may be in the backup, or in the member that it was copied from. The cause: {reason}',
 	'备份 {backup} 的恢复演练失败',
 	'损坏可能在备份中，也可能在被备份的节点上。原因：{reason_zh}。',
@@ -130,8 +134,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		haops_internal.error_zh(coalesce(d.reason, ''), 'haops.drills') AS reason_zh
 		FROM (SELECT * FROM haops.drills WHERE kind = 'restore' LIMIT 1) d WHERE d.verdict = 'not_tried'
 		UNION ALL SELECT value, NULL, NULL FROM haops_internal.backups_unseen$$,
-	'restore drills can not be run',
-	'Nobody knows whether the backups can be restored. The cause: {reason}',
+	'could not run a restore drill',
+	'It is unknown whether the backups can be restored. The cause: {reason}',
 	'无法进行恢复演练',
 	'目前无法确认备份能否恢复。原因：{reason_zh}。',
 	'TABLE haops_brief.drills;'),
@@ -140,8 +144,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	$$SELECT haops_internal.days_without('drill_old', (SELECT max(b.proven) FROM haops.backups b)) AS value
 		FROM haops.backup_server$$,
 	'no restore drill has passed for {value} days',
-	'Nobody knows whether the backups can be restored.',
-	'已 {value} 天没有通过的恢复演练',
+	'It is unknown whether the backups can be restored.',
+	'已有 {value} 天没有成功的恢复演练',
 	'目前无法确认备份能否恢复。',
 	'SELECT haops.backup_now(''drill'');'),
 (true, 'backup_disk_full', 'warning', '<', 24, NULL, 36, NULL,
@@ -151,13 +155,13 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'the backup server will have no room for a full backup in {value} h',
 	'Free disk space on the backup server, or shorten --keep.',
 	'备份服务器将在 {value} 小时后没有空间存放全量备份',
-	'请清理空间或缩短 --keep。',
+	'请清理备份服务器的磁盘空间，或缩短 --keep 的保留时间。',
 	'TABLE haops_brief.backup_server;'),
 (true, 'archive_unreadable', 'critical', '>', 0, NULL, NULL, NULL,
 	'2 min', '2 min', '1 min', 'leader', '{}', '{backup_server_silent}', '{}',
 	$$SELECT s.archive_file AS file, (s.archive_state <> 'readable')::int AS value FROM haops.backup_server s$$,
 	'a WAL file that archive_command has confirmed is not in the archive',
-	'The archive is of no use for a restore: {file} can''t be read back, or differs.',
-	'archive_command 已确认的文件无法从归档中读回',
+	'The archive cannot be used for a restore: {file} could not be read back, or its content differs.',
+	'archive_command 报告已归档的 WAL 文件无法从归档中读回',
 	'该归档无法用于恢复：{file} 无法读回，或内容不一致。',
 	'TABLE haops_brief.backup_server;');

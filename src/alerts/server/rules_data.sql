@@ -10,10 +10,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		(c."limit" - c.used) || ' left' END AS rest, CASE WHEN c.used >= c."limit" THEN '新连接被拒绝' ELSE '剩余 ' ||
 		(c."limit" - c.used) END AS rest_zh FROM haops.connections c WHERE c.scope = 'server'$$,
 	'{node}: {used} of {limit} connections used, {rest}',
-	'Check the state of the sessions: many idle ones suggest an oversized pool, active ones may be waiting for a '
-	'lock, and pending logins for the client or LDAP.',
+	'Check the state of the sessions. Many idle sessions suggest an oversized pool. Active sessions may be waiting '
+	'for a lock. Unfinished logins may be waiting for the client or for LDAP.',
 	'{node}：{limit} 个连接已用 {used} 个，{rest_zh}',
-	'请查看是谁占用了连接：空闲的多说明连接池过大，活动的多则可能在等锁，登录中的多则是在等客户端或 LDAP。',
+	'请检查会话状态：空闲会话多说明连接池过大；活动会话多则可能在等锁；未完成的登录多则可能在等待客户端或 LDAP。',
 	'TABLE haops.connections;'),
 (true, 'connection_limit', 'warning', '>', 80, 95, 70, 'percent',
 	'1 min', '2 min', '15 s', 'leader', '{username, database}', '{}', '{}',
@@ -33,21 +33,21 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		CASE WHEN prepared THEN 'prepared transaction' ELSE 'session' END AS kind,
 		CASE WHEN prepared THEN '预备事务' ELSE '会话' END AS kind_zh
 		FROM haops_internal.lock_alert WHERE haops_internal.needs_monitor()$$,
-	'{node}: {kind} {session} holds a lock on {target} in {database} (application {application}); '
-	'sessions that wait: {blocked}',
-	'It belongs to user {username} in database {database}. haops_brief.blockers shows what the lock holder is doing, '
-	'and haops_brief.lock_history who has waited for it.',
+	'{node}: {kind} {session} holds a lock on {target} in {database} (application {application}); waiting sessions: '
+	'{blocked}',
+	'The {kind} belongs to user {username} in database {database}. haops_brief.blockers shows what the lock holder '
+	'is doing, and haops_brief.lock_history shows the sessions that waited.',
 	'{node}：{kind_zh} {session}（应用 {application}）持有 {database} 中 {target} 上的锁，阻塞了 {blocked} 个会话',
-	'该{kind_zh}属于数据库 {database} 的用户 {username}。haops_brief.blockers 显示它在做什么，'
-	'haops_brief.lock_history 显示谁等待过它。',
+	'该{kind_zh}属于数据库 {database} 的用户 {username}。持锁者正在执行的操作见 haops_brief.blockers，'
+	'等待过该锁的会话见 haops_brief.lock_history。',
 	'{remedy};'),
 (true, 'slow_statement', 'warning', '>', 1, NULL, 0.7, 'seconds',
 	'0', '10 min', '1 min', 'leader', '{database, queryid}', '{}', '{}',
 	$$SELECT database, username, queryid, calls, round(mean_s::numeric, 2) AS value
 		FROM haops_internal.recent_statement WHERE calls >= 5 ORDER BY mean_s DESC LIMIT 20$$,
 	'statement {queryid} in database {database} takes {value} on average',
-	'User {username} ran it {calls} times in ten minutes. In that database, haops.explain_findings({queryid}) checks '
-	'its plan.',
+	'User {username} ran the statement {calls} times in ten minutes. To check its plan, call '
+	'haops.explain_findings({queryid}) in that database.',
 	'数据库 {database} 中的语句 {queryid} 平均耗时 {value}',
 	'用户 {username} 在十分钟内执行了 {calls} 次。可在该数据库中用 haops.explain_findings({queryid}) 检查其执行计划。',
 	'SELECT member, query FROM haops.statement_activity(''yesterday'', ''now'') WHERE queryid = {queryid};'),
@@ -67,12 +67,12 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		haops_internal.remedy('client backend', t.pid, NULL, t.state, NULL,
 			CASE WHEN t.has_written AND t.place <= 5 THEN t.state_age END) r$$,
 	'{node}: {kind} {session} has been idle in a transaction for {value}',
-	'The session belongs to user {username} in database {database}, application {application}. It holds its locks, '
-	'and keeps VACUUM from removing dead rows. Ending it rolls back its transaction; if it is part of a parallel '
-	'dump, the dump fails.',
+	'The session belongs to user {username} in database {database}, application {application}. It holds its locks '
+	'and prevents VACUUM from removing dead rows. Terminating the session rolls back its transaction; if the '
+	'session is part of a parallel dump, the dump fails.',
 	'{node}：{kind_zh} {session} 在事务中空闲了 {value}',
-	'该会话属于数据库 {database} 的用户 {username}，应用为 {application}。它一直持有锁，并阻止清理死行。'
-	'结束它会回滚尚未提交的修改；并行导出也会这样等待，结束后导出会失败。',
+	'该会话属于数据库 {database} 的用户 {username}，应用为 {application}。该会话一直持有锁，并阻止 VACUUM '
+	'清理死元组。终止会话会回滚其事务；若该会话属于并行导出，导出将失败。',
 	'{remedy};'),
 -- One that is long only because it waits for a lock is told by lock_wait, which names the cause. A VACUUM holds
 -- nothing back.
@@ -93,11 +93,12 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 				FROM haops.alert_rule r, haops.alert_rule w
 				WHERE r.name = 'long_transaction' AND w.name = 'lock_wait' AND w.enabled))$$,
 	'{node}: {kind} {session} has had a transaction open for {value}',
-	'The session belongs to user {username} in database {database}. It may hold locks, and keep VACUUM from removing '
-	'dead rows. Ask its owner before ending it: a dump or a report would have to start over.',
+	'The session belongs to user {username} in database {database}. It may hold locks and prevent VACUUM from '
+	'removing dead rows. Ask its owner before you terminate the session: a dump or a report would have to start '
+	'over.',
 	'{node}：{kind_zh} {session} 的事务已持续 {value}',
-	'该会话属于数据库 {database} 的用户 {username}。它可能持有锁并阻止清理死行。请先确认是谁的：'
-	'导出或报表被结束后需要重来。',
+	'该会话属于数据库 {database} 的用户 {username}，可能持有锁并阻止 VACUUM 清理死元组。终止前请先与使用者确认：'
+	'导出或报表任务被终止后需要重新执行。',
 	'TABLE haops_brief.long_transactions;'),
 (true, 'prepared_transaction', 'warning', '>', 300, 3600, NULL, 'seconds',
 	'0', '1 min', '1 min', 'leader', '{session, database}', '{lock_wait}', '{session}',
@@ -105,19 +106,21 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		t.database, extract(epoch FROM t.xact_age)::int AS value, now() - t.xact_age AS
 		since FROM haops.long_transactions t WHERE t.gid IS NOT NULL$$,
 	'{node}: prepared transaction {session} in {database} has been open for {value}',
-	'The transaction keeps its locks and dead rows until COMMIT PREPARED or ROLLBACK PREPARED, even across restarts. '
-	'Check its transaction manager to decide which to run.',
+	'Until COMMIT PREPARED or ROLLBACK PREPARED, the transaction holds its locks and prevents VACUUM from removing '
+	'dead rows, even across restarts. Check its transaction manager to decide which command to run.',
 	'{node}：{database} 中的预备事务 {session} 已持续 {value}',
-	'提交或回滚之前，它一直持有锁并阻止清理，重启也不会释放。请向事务管理器确认应提交还是回滚。',
+	'执行 COMMIT PREPARED 或 ROLLBACK PREPARED 之前，该事务会一直持有锁并阻止 VACUUM 清理死元组，重启也不会释放。'
+	'请通过事务管理器确认应提交还是回滚。',
 	'TABLE haops_brief.long_transactions;'),
 (true, 'xid_age', 'warning', '>', 500000000, 1200000000, 450000000, 'count',
 	'0', '0', '10 min', 'leader', '{}', '{}', '{}',
 	$$SELECT w.database, greatest(w.xid_age, w.mxid_age) AS value FROM haops.wraparound w$$,
-	'{node}: database {database} is {value} transactions old; at 2.1 billion writes stop',
-	'VACUUM has not frozen the oldest rows. End whatever holds back the xmin horizon, then VACUUM the oldest tables '
-	'in haops.table_age. Check the other databases too.',
+	'{node}: database {database} has reached an age of {value} transactions; writes stop at 2.1 billion',
+	'VACUUM has not frozen the oldest rows. Resolve whatever holds back the xmin horizon, such as an old '
+	'transaction or a slot, then VACUUM the oldest tables in haops.table_age. Check the other databases too.',
 	'{node}：数据库 {database} 的事务年龄已达 {value}，到 21 亿时将停止写入',
-	'最老的行还没有被冻结。请先结束阻止清理的事务或复制槽，再清理 haops.table_age 中最老的表。其他数据库可能同样老。',
+	'VACUUM 尚未冻结最老的行。请先处理阻止 xmin 推进的事务或复制槽，再对 haops.table_age 中年龄最大的表执行 VACUUM。'
+	'也请检查其他数据库。',
 	'TABLE haops_brief.horizon;'),
 (true, 'forced_vacuum', 'warning', '>', 125, NULL, 100, 'percent',
 	'0', '0', '10 min', 'leader', '{}', '{xid_age}', '{}',
@@ -126,7 +129,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'The database has reached {value} of the age that forces a vacuum. Autovacuum cannot keep up, or something holds '
 	'back the xmin horizon.',
 	'{node}：数据库 {database} 的防回卷清理已逾期',
-	'事务年龄已达触发值的 {value}。自动清理跟不上，或有事务、复制槽阻止清理。',
+	'事务年龄已达强制清理阈值的 {value}。autovacuum 跟不上，或有事务、复制槽阻止 xmin 推进。',
 	'TABLE haops_brief.horizon;'),
 -- A worker that fails late, or while it copies a table, is usually seen running. So a count of errors that has changed
 -- within a minute counts too: it is younger than this process's first sight of the subscription.
@@ -144,7 +147,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'Its tables fall behind, and the publisher retains WAL for it. The server log has the error, such as a duplicate '
 	'key, a missing column or an unreachable publisher.',
 	'{node}：数据库 {database} 的订阅 {subscription} 持续失败',
-	'其表中的数据正在落后，发布端会一直为它保留 WAL。错误见服务器日志，例如主键冲突、缺少列或无法连接发布端。',
+	'订阅表的数据正在落后，发布端会一直为该订阅保留 WAL。错误见服务器日志，例如主键冲突、缺少列或无法连接发布端。',
 	'TABLE haops_brief.subscriptions;'),
 (true, 'collation_version', 'critical', NULL, NULL, NULL, NULL, NULL,
 	'0', '0', '10 min', 'leader', '{database}', '{}', '{}',
@@ -163,13 +166,13 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}: {value} of the checkpoints are forced by WAL volume',
 	'WAL reaches max_wal_size before a checkpoint is due, and each checkpoint causes more WAL. Raise max_wal_size if '
 	'the disk has room.',
-	'{node}：{value} 的检查点提前触发',
-	'WAL 的产生速度超过了上限，而每次检查点又会产生更多 WAL。请在磁盘允许时调大 max_wal_size。',
+	'{node}：{value} 的检查点因 WAL 量过大而提前触发',
+	'WAL 在定时检查点之前就达到了 max_wal_size，而每次检查点又会产生更多 WAL。请在磁盘空间允许时调大 max_wal_size。',
 	'TABLE haops_brief.checkpoints;'),
 (true, 'cache_hit', 'info', '<', 95, NULL, 97, 'percent',
 	'15 min', '15 min', '5 min', 'leader', '{database}', '{}', '{}',
 	$$SELECT c.database, c.hit_percent AS value FROM haops.cache_hit c WHERE c.blocks_hit + c.blocks_read > 100000$$,
-	'{node}: database {database} found {value} of its blocks in memory',
+	'{node}: database {database} has a cache hit ratio of {value}',
 	'Measured over the last hour. This is normal after a bulk load or a dump; otherwise check for a new query that '
 	'reads a lot, or for too little memory.',
 	'{node}：数据库 {database} 的缓存命中率为 {value}',
@@ -181,7 +184,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		100.0 * least(c.rollbacks, haops_internal.recent_errors(d.oid)) / (c.commits + c.rollbacks) AS value
 		FROM haops.cache_hit c JOIN pg_catalog.pg_database d ON d.datname = c.database
 		WHERE c.commits + c.rollbacks > 10 * extract(epoch FROM c.over) AND c.rollbacks > 0$$,
-	'{node}: database {database} rolls {value} of its transactions back after errors',
+	'{node}: {value} of the transactions in database {database} were rolled back after errors',
 	'Measured over the last hour. Check the log for errors.',
 	'{node}：数据库 {database} 因错误回滚的事务占 {value}',
 	'统计范围为最近一小时。请查看日志中的错误。',
@@ -189,9 +192,10 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 (true, 'deadlocks', 'warning', '>', 5, NULL, 2, NULL, '0', '10 min', '5 min', 'leader', '{database}', '{}', '{}',
 	$$SELECT c.database, c.deadlocks AS value FROM haops.cache_hit c$$,
 	'{node}: database {database} had {value} deadlocks in an hour',
-	'The log says which statements waited for each other; take locks in the same order.',
+	'The server log shows which statements waited for each other. Make the application take locks in a consistent '
+	'order.',
 	'{node}：数据库 {database} 一小时内发生 {value} 次死锁',
-	'日志记录了互相等待的语句；应按相同的顺序加锁。',
+	'服务器日志记录了互相等待的语句。请让应用按相同的顺序加锁。',
 	''),
 (true, 'temp_bytes', 'info', '>', 10737418240, NULL, 5368709120, 'bytes',
 	'0', '10 min', '5 min', 'leader', '{database}', '{}', '{}',
@@ -224,13 +228,15 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		WHERE (s.percent > 0 OR s.note ->> 0 IN ('sequence.locked', 'sequence.cycles_unique'))
 			AND s.schema NOT IN ('haops', 'haops_internal')
 		GROUP BY 1, 2 ORDER BY coalesce(max(s.percent), 50) DESC LIMIT 5000$$,
-	'{node}: sequence {schema}.{sequence} has used {value} in database {database}',
-	'Inserts fail when the sequence or its column runs out of values. Raise a custom MAXVALUE, or change the column '
-	'to bigint, logged in as the owner; this locks and rewrites the table. The sequence needs ALTER SEQUENCE ... AS '
-	'bigint, too. An old copy of the table counts until you DROP DEFAULT there.',
+	'{node}: sequence {schema}.{sequence} in database {database} has used {value} of its range',
+	'Inserts fail when the sequence or its column runs out of values. If you set a MAXVALUE, raise it. Otherwise '
+	'log in as the owner and change the column to bigint, which locks and rewrites the table; also run ALTER '
+	'SEQUENCE ... AS bigint. An old copy of the table keeps this alert firing until you run DROP DEFAULT on its '
+	'column.',
 	'{node}：数据库 {database} 的序列 {schema}.{sequence} 已使用 {value}',
-	'用尽后插入会失败。若自设了 MAXVALUE 请调大它；否则请以属主身份及时把列改为 bigint：这会重写并锁住整个表。序列本身也要改为 bigint。'
-	'旧表副本在 DROP DEFAULT 之前也会计入。',
+	'序列或其所在列的取值用尽后，插入会失败。若设置过 MAXVALUE，请将其调大；否则请以属主身份把列改为 '
+	'bigint（会锁表并重写整个表），并执行 ALTER SEQUENCE ... AS bigint。若该表有旧副本，需对副本的列执行 DROP '
+	'DEFAULT，告警才会恢复。',
 	'TABLE haops_brief.sequences;', '{*}'),
 (true, 'table_bloat', 'warning', '>', 30, NULL, 25, 'percent',
 	'6 h', '1 min', '1 h', 'leader', '{schema, table}', '{}', '{}',
@@ -240,8 +246,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 		FROM haops_internal.table_bloat b, haops_internal.size_floor('bloat') AS floor_bytes
 		WHERE b.schema NOT IN ('haops', 'haops_internal') AND (b.reclaimable_bytes > floor_bytes
 			OR b.bytes > floor_bytes AND (b.verdict IS NULL OR b.unknown_partitions > 0))$$,
-	'{node}: {value} of table {schema}.{table} in database {database} is bloat, {size}',
-	'That is an estimate; haops.relation_bloat() measures it.',
+	'{node}: {value} of table {schema}.{table} in database {database} is bloat, about {size}',
+	'This figure is an estimate. To measure the bloat, call haops.relation_bloat().',
 	'{node}：数据库 {database} 的表 {schema}.{table} 膨胀 {value}，约 {size}',
 	'这是估算值；haops.relation_bloat() 可以实测。',
 	'TABLE haops_brief.table_bloat;', '{*}'),
@@ -253,5 +259,5 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'Queries cannot use the index, but it may slow down writes. haops.invalid_indexes shows the statement that '
 	'rebuilds or drops it.',
 	'{node}：数据库 {database} 的索引 {schema}.{index} 无效',
-	'查询不会使用它，却可能增加写入成本。视图中有修复或删除它的语句。',
+	'查询无法使用该索引，但该索引仍可能拖慢写入。重建或删除该索引的语句见 haops.invalid_indexes。',
 	'TABLE haops_brief.invalid_indexes;', '{*}');

@@ -183,8 +183,8 @@ ha_runs_stuck(const char *rule)
 
 		pg_read_barrier();
 		if (run != run_of(own_number) && pid != 0 && since_us != 0 && strcmp(run->rule, name) == 0)
-			return psprintf("process %u has been evaluating it for " INT64_FORMAT " s and can't be ended", pid,
-							(ha_clock_boot_us() - since_us) / (1000 * HA_US_PER_MS));
+			return psprintf("process %u has been evaluating the rule for %d s and could not be canceled", pid,
+							(int) ((ha_clock_boot_us() - since_us) / (1000 * HA_US_PER_MS)));
 	}
 	for (uint32 i = 0; i < HA_RUNS_MAX; i++)
 	{
@@ -192,8 +192,8 @@ ha_runs_stuck(const char *rule)
 
 		pg_read_barrier();
 		if (left_us > 0 && strcmp(ha_alerts_shmem->barred[i].rule, name) == 0)
-			return psprintf("it could not be ended, or has ended its process; it is tried again in " INT64_FORMAT " s",
-							left_us / (1000 * HA_US_PER_MS));
+			return psprintf("the rule could not be canceled, or caused its process to exit; retrying in %d s",
+							(int) (left_us / (1000 * HA_US_PER_MS)));
 	}
 	return NULL;
 }

@@ -13,7 +13,8 @@ CREATE VIEW haops_internal.alert_user AS
 			AND a.labels ->> 'username' NOT IN (SELECT haops_internal.readable(rolname) FROM pg_catalog.pg_roles)
 		GROUP BY 1) told USING (usesysid)
 	WHERE s.usesysid IS NOT NULL;
-COMMENT ON VIEW haops_internal.alert_user IS 'the user of each session, by the name that a present alert has for him';
+COMMENT ON VIEW haops_internal.alert_user IS
+'the user of each session; a renamed or dropped role keeps the name that its current alert has';
 
 -- The verdict knows only the rule that pg_haops has set; that one stands in its file server.conf.
 CREATE VIEW haops_internal.stall AS
@@ -33,12 +34,13 @@ CREATE VIEW haops_internal.stalled_commit AS
 	SELECT a.pid FROM pg_catalog.pg_stat_activity a
 	WHERE a.wait_event = 'SyncRep' AND EXISTS (TABLE haops_internal.stall)
 		AND EXISTS (SELECT FROM haops.alert_rule WHERE name = 'commits_wait' AND enabled);
-COMMENT ON VIEW haops_internal.stalled_commit IS 'sessions of which the rule commits_wait tells: no other rule does';
+COMMENT ON VIEW haops_internal.stalled_commit IS
+'sessions that the rule commits_wait reports, and that other rules ignore';
 
 CREATE FUNCTION haops_internal.seen_blocking_s(transaction bigint, gap_s double precision) RETURNS double precision
 LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE AS 'MODULE_PATHNAME', 'ha_api_seen_blocking_s';
 COMMENT ON FUNCTION haops_internal.seen_blocking_s(bigint, double precision) IS
-'for how long this process has called it with this number, without a longer gap';
+'seconds for which this process has been calling the function with this number, with no gap longer than gap_s';
 GRANT EXECUTE ON FUNCTION haops_internal.seen_blocking_s(bigint, double precision) TO pg_monitor, haops_operator;
 
 -- PostgreSQL does not say since when a commit waits, and its statement may be a long one with many commits.
@@ -53,7 +55,7 @@ CREATE VIEW haops_internal.commit_wait AS
 				AND coalesce(xact_start < now() - interval '0.1 s', backend_xid IS NOT NULL)
 			ORDER BY query_start, pid LIMIT 100) AS w (commit)) AS c (longest_s);
 COMMENT ON VIEW haops_internal.commit_wait IS
-'for how long this process has seen slow commits wait for standbys; NULL: the rule commits_wait tells of them';
+'for how long this process has seen slow commits wait for standbys; NULL: the rule commits_wait reports them';
 GRANT SELECT ON haops_internal.commit_wait TO pg_monitor;
 
 -- After five seconds the waits of all victims add up. While a lock is held and nobody waits, its alert is unknown.

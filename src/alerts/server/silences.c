@@ -81,7 +81,7 @@ ha_silences_now(void)
 
 	SPI_connect();
 	if (SPI_execute_plan(ha_monitor_plan(now_query, 0, InvalidOid), NULL, NULL, true, 0) != SPI_OK_SELECT)
-		elog(ERROR, "the silences can't be read");
+		elog(ERROR, "could not read the silences");
 	MemoryContextSwitchTo(caller);
 	for (uint64 i = 0; i < SPI_processed; i++)
 		silences = lappend(silences, silence_of(SPI_tuptable->vals[i], SPI_tuptable->tupdesc));

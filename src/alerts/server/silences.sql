@@ -23,8 +23,8 @@ COMMENT ON COLUMN haops.alert_silence.starts_at IS 'start of the first window';
 COMMENT ON COLUMN haops.alert_silence.ends_at IS 'end of the first window';
 COMMENT ON COLUMN haops.alert_silence.every IS 'repeat interval: hours, or days in the server''s time zone; NULL: once';
 COMMENT ON COLUMN haops.alert_silence.ended_at IS 'when haops.unsilence() ended the silence';
-COMMENT ON COLUMN haops.alert_silence.created_by IS 'role';
-COMMENT ON COLUMN haops.alert_silence.comment IS 'why';
+COMMENT ON COLUMN haops.alert_silence.created_by IS 'role that created the silence';
+COMMENT ON COLUMN haops.alert_silence.comment IS 'reason for the silence';
 SELECT pg_catalog.pg_extension_config_dump('haops.alert_silence', '');
 SELECT pg_catalog.pg_extension_config_dump('haops.alert_silence_id_seq', '');
 
@@ -41,13 +41,14 @@ CREATE VIEW haops.silences AS
 		FROM (SELECT s.starts_at + coalesce(i * s.every, '0')) AS b (t)) AS w (starts_at, ends_at)
 	WHERE w.ends_at > greatest(w.starts_at, n.now - interval '1 day')
 	ORDER BY w.starts_at;
-COMMENT ON VIEW haops.silences IS 'the windows of the silences: those of the last day, the present and the next ones';
+COMMENT ON VIEW haops.silences IS
+'time windows of the silences: those of the last day, the current ones and the next ones';
 COMMENT ON COLUMN haops.silences.id IS 'as in haops.alert_silence';
-COMMENT ON COLUMN haops.silences.active IS 'true: it is in force now';
+COMMENT ON COLUMN haops.silences.active IS 'true: this window is in effect now';
 COMMENT ON COLUMN haops.silences.starts_at IS 'when this window begins';
-COMMENT ON COLUMN haops.silences.ends_at IS 'when it ends';
+COMMENT ON COLUMN haops.silences.ends_at IS 'when this window ends';
 COMMENT ON COLUMN haops.silences.matchers IS 'as in haops.alert_silence';
-COMMENT ON COLUMN haops.silences.comment IS 'why';
+COMMENT ON COLUMN haops.silences.comment IS 'reason for the silence';
 
 CREATE FUNCTION haops_internal.silence_fits(pattern text, label text) RETURNS boolean
 LANGUAGE c IMMUTABLE STRICT PARALLEL SAFE AS 'MODULE_PATHNAME', 'ha_api_silence_fits';
@@ -79,10 +80,10 @@ BEGIN
 		everything := everything AND (m.key = 'node' AND m.value = '*'
 			OR m.key IN ('rule', 'severity') AND m.fit = m.names);
 		IF m.key NOT IN ('rule', 'severity', 'node') AND m.value = '' THEN
-			RAISE WARNING 'this also matches an alert that has no label "%"', m.key;
+			RAISE WARNING 'this silence also matches alerts that have no label "%"', m.key;
 		END IF;
 		IF m.key = 'node' AND m.value ~ '^![^*?]+$' AND m.fit = m.names THEN
-			RAISE WARNING 'this spares no node: none is named "%"', substr(m.value, 2);
+			RAISE WARNING 'this silence excludes no node: no node is named "%"', substr(m.value, 2);
 		END IF;
 		IF m.key IN ('rule', 'severity', 'node') AND m.value = '' THEN
 			RAISE WARNING 'the pattern for % is empty, and matches no name', m.key;
@@ -92,7 +93,7 @@ BEGIN
 		IF m.key IN ('rule', 'severity', 'node') THEN
 			RAISE WARNING 'this silences nothing: no % is named "%"', m.key, m.value;
 		ELSIF m.key IN ('value', 'since') THEN
-			RAISE WARNING 'this silences nothing: "%" is no label', m.key;
+			RAISE WARNING 'this silences nothing: "%" is not a label', m.key;
 		ELSIF (m.names = 0 OR matchers ? 'rule') AND NOT EXISTS (SELECT FROM haops.alert_rule r
 			WHERE haops_internal.silence_fits(coalesce(matchers ->> 'rule', '*'), r.name) AND (r.labels ? m.key
 				OR m.key = 'database' AND r.databases IS NOT NULL
@@ -102,7 +103,7 @@ BEGIN
 			RAISE WARNING 'this silences nothing: no rule % the label "%"',
 				CASE WHEN matchers ? 'rule' THEN 'of that name has' ELSE 'has' END, m.key;
 		ELSE
-			RAISE NOTICE 'no present alert has "%" as its %', m.value, m.key;
+			RAISE NOTICE 'no current alert has the value "%" for label "%"', m.value, m.key;
 		END IF;
 	END LOOP;
 	IF matchers ->> 'node' <> '*' AND (EXISTS (SELECT FROM haops.alert_rule r
@@ -136,18 +137,18 @@ BEGIN
 			USING HINT = 'One alert may stand for several rows. Use the labels in identified_by of haops.alert_rule.';
 	END LOOP;
 	IF matchers = '{"severity": "!info"}' THEN
-		RAISE NOTICE 'this silences all warnings and all that is critical, a failover too';
+		RAISE NOTICE 'this silences all warning and critical notifications, including those of a failover';
 	ELSIF everything THEN
-		RAISE NOTICE 'this silences all alerts and all events of the cluster, a failover too';
+		RAISE NOTICE 'this silences all alerts and all events of the cluster, including a failover';
 	ELSIF matchers - '{rule,severity,node}'::text[] = '{}' AND coalesce(matchers ->> 'node', '*') = '*'
 		AND haops_internal.silence_fits(coalesce(matchers ->> 'rule', '*'), 'failover')
 		AND (haops_internal.silence_fits(coalesce(matchers ->> 'severity', '*'), 'warning')
 			OR haops_internal.silence_fits(matchers ->> 'severity', 'critical')) THEN
-		RAISE NOTICE 'this can silence a failover too';
+		RAISE NOTICE 'this can also silence the notification of a failover';
 	END IF;
 END
 $$;
-COMMENT ON FUNCTION haops_internal.silence_tell(jsonb) IS 'says so when these matchers match nothing, or everything';
+COMMENT ON FUNCTION haops_internal.silence_tell(jsonb) IS 'warns when these matchers match nothing, or everything';
 
 CREATE FUNCTION haops_internal.silence_place() RETURNS void
 LANGUAGE plpgsql STABLE PARALLEL UNSAFE
@@ -158,10 +159,11 @@ DECLARE
 BEGIN
 	IF pg_is_in_recovery() THEN
 		RAISE EXCEPTION 'this server is a standby' USING ERRCODE = 'read_only_sql_transaction',
-			HINT = 'Make and end silences on the leader: they count for all members.';
+			HINT = 'Create and end silences on the leader. They apply to all members.';
 	ELSIF home <> current_database() AND current_setting('pg_haops.monitor', true) = 'on' THEN
-		RAISE EXCEPTION 'silences count only in the database "%"', home
-			USING ERRCODE = 'object_not_in_prerequisite_state', HINT = 'Connect to it: that is pg_haops.database.';
+		RAISE EXCEPTION 'silences take effect only in database "%"', home
+			USING ERRCODE = 'object_not_in_prerequisite_state',
+				HINT = 'Connect to that database, which pg_haops.database specifies.';
 	END IF;
 END
 $$;
@@ -188,11 +190,11 @@ BEGIN
 		RAISE EXCEPTION 'the duration of a silence must be positive' USING ERRCODE = 'invalid_parameter_value';
 	END IF;
 	IF every <> '0' AND (every < '1 h' OR every <= for_time OR date_trunc('month', every) <> '0') THEN
-		RAISE EXCEPTION 'a silence can''t come again every %', every USING ERRCODE = 'invalid_parameter_value',
-			HINT = 'Say hours, days or weeks: at least an hour, and more than it lasts.';
+		RAISE EXCEPTION 'a silence cannot repeat every %', every USING ERRCODE = 'invalid_parameter_value',
+			HINT = 'Specify an interval in hours, days or weeks that is at least one hour and longer than the silence.';
 	END IF;
 	IF every = '0' AND starts_at + for_time <= clock_timestamp() THEN
-		RAISE EXCEPTION 'this silence is over already' USING ERRCODE = 'invalid_parameter_value';
+		RAISE EXCEPTION 'the end of this silence is in the past' USING ERRCODE = 'invalid_parameter_value';
 	END IF;
 	IF jsonb_typeof(matchers) <> 'object' THEN
 		RAISE EXCEPTION 'matchers must be a JSON object of labels and patterns'
@@ -212,9 +214,9 @@ BEGIN
 END
 $$;
 COMMENT ON FUNCTION haops.silence(interval, text, jsonb, timestamptz, interval) IS
-'suppresses notifications of alerts and events with these labels for this time, now or from starts_at, once or every so
-often; {}: of all, for maintenance; the end of an alert is still sent to channels that were notified of its beginning;
-returns the id for haops.unsilence()';
+'suppresses notifications of the alerts and events that have these labels ({}: all, for maintenance); lasts '
+'for_time from now or from starts_at, and repeats at the interval every if specified; the end of an alert is still '
+'sent to channels that were notified of its beginning; returns the id for haops.unsilence()';
 
 CREATE FUNCTION haops.unsilence(number bigint) RETURNS boolean
 LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
@@ -229,7 +231,7 @@ BEGIN
 END
 $$;
 COMMENT ON FUNCTION haops.unsilence(bigint) IS
-'ends a silence for good; returns false when no silence with this id is in force or to come';
+'ends a silence and its repetitions; returns false when no current or future silence has this id';
 
 GRANT SELECT ON haops.alert_silence, haops.silences TO pg_monitor, haops_operator;
 GRANT INSERT (matchers, starts_at, ends_at, every, comment), UPDATE (ended_at) ON haops.alert_silence TO haops_operator;
