@@ -115,7 +115,8 @@ ha_alike_web(const HaAlike *alike, HaSettingsWishes *wishes, HaFault *fault)
 	if (own[0] == '\0' && lacking.text[0] != '\0')
 	{
 		tell(alike,
-			 ha_path("NO health checks and metrics here: set %s as on the leader, then " WEB_ADDRESS, lacking.text));
+			 ha_path("health checks and metrics are NOT enabled; set %s as on the leader, then set " WEB_ADDRESS,
+					 lacking.text));
 		return true;
 	}
 	mine = own_host(alike, host);
@@ -124,10 +125,10 @@ ha_alike_web(const HaAlike *alike, HaSettingsWishes *wishes, HaFault *fault)
 	else if (mine != NULL)
 	{
 		snprintf(web, sizeof(web), strchr(mine, ':') != NULL ? "[%s]:%u" : "%s:%u", mine, port);
-		tell(alike, ha_path("as on the leader: health checks and metrics, at %s", web));
+		tell(alike, ha_path("serving health checks and metrics at %s, as the leader does", web));
 	}
 	else
-		tell(alike, ha_path("NOT as on the leader: it answers no health checks until you set " WEB_ADDRESS));
+		tell(alike, ha_path("health checks and metrics are NOT enabled, unlike on the leader; set " WEB_ADDRESS));
 	wishes->web = web;
 	return true;
 }
@@ -148,8 +149,8 @@ write_channel(const HaAlike *alike, const char *name, char *hex, HaFault *fault)
 		hex[count++] = (char) byte;
 	if (!(ha_files_is_directory(folder.text) || ha_files_make_directory(folder.text, 0700)) ||
 		!ha_files_write(path.text, hex, count, 0600))
-		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
-	tell(alike, ha_path("as on the leader: the channel of alerts %s", name));
+		return ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+	tell(alike, ha_path("copied from the leader: alert channel %s", name));
 	return true;
 }
 
@@ -165,7 +166,7 @@ await_channels(const HaAlike *alike)
 	{
 		if (ha_clock_now().mono_us < until_us && ha_process_pause(500 * HA_US_PER_MS))
 			continue;
-		tell(alike, ha_path("NOT copied: %s of the leader's channels, which it does not use", unused));
+		tell(alike, ha_path("NOT copied: channel files that the leader does not use: %s", unused));
 		return;
 	}
 }
@@ -184,7 +185,7 @@ ha_alike_channels(const HaAlike *alike, HaFault *fault)
 	files = ha_pgconn_query(leader_target(alike), HA_SQL(CHANNELS_SQL), &(HaFault){0});
 	if (PQntuples(files) == 0)
 		tell(alike,
-			 ha_path("NOT copied: the leader's channels of alerts; this member needs them, see pg_haops channel copy"));
+			 ha_path("NOT copied: the leader's alert channels; copy them to this member with pg_haops channel copy"));
 	for (int row = 0; row < PQntuples(files) && PQnfields(files) == 2; row++)
 	{
 		ok = ok && write_channel(alike, PQgetvalue(files, row, 0), PQgetvalue(files, row, 1), fault);
@@ -212,6 +213,9 @@ ha_alike_sockets(const HaAlike *alike, const HaShown *shown, HaSettingsWishes *w
 	if ((mode & S_IWOTH) == 0 || !ha_files_lets_others_in(given != NULL ? given : directories))
 		return true;
 	wishes->setting[wishes->setting_count++] = PERMISSIONS "=0700";
-	tell(alike, ha_path(PERMISSIONS " = 0700: pg_hba.conf trusts local users, whom the leader's socket keeps out"));
+	tell(alike,
+		 ha_path(
+			 "setting " PERMISSIONS
+			 " = 0700, because pg_hba.conf trusts local users and the leader's socket is closed to other accounts"));
 	return true;
 }

@@ -74,8 +74,10 @@ read_shown(const HaKey *key, const HaMember *member, bool altered, HaShown *show
 		if (!ha_pgconn_value(ha_member_target(key, member), sql, shown->text[file], TEXT_BYTES, fault))
 			return false;
 		if (strncmp(shown->text[file], "ok", 2) != 0)
-			return ha_fault_coded(fault, HA_FAULT_INVALID_CONFIGURATION, "its log names the line after a reload",
-								  "%s of %s has an error", ha_shown_names[file], member->name);
+			return ha_fault_coded(fault, HA_FAULT_INVALID_CONFIGURATION,
+								  "reload the configuration on that member, then find the faulty line in its "
+								  "server log",
+								  "%s on member %s has an error", ha_shown_names[file], member->name);
 		tidy(shown, file);
 	}
 	return ha_pgconn_value(ha_member_target(key, member), HA_SQL("SHOW pg_haops.shown_places"), shown->places,
@@ -123,7 +125,10 @@ tell_change(void *self, HaSpan line, bool set)
 	char words[200];
 
 	ha_bring_words(line.at, line.length, words, sizeof(words));
-	teller->tell(teller->self, ha_path("as on the leader: %s%s", words, set ? "" : " is not set in this file").text);
+	teller->tell(teller->self,
+				 ha_path(set ? "copied from the leader: %s" : "commented out %s, which the leader's files do not set",
+						 words)
+					 .text);
 }
 
 /* What the files hold that `text` includes, one after the other. They are the DBA's, and may be other servers', too. */
@@ -145,7 +150,8 @@ read_includes(const char *text, const char *directory, HaTeller teller)
 					 .text,
 				 0, NULL, &found) == 0)
 			teller.tell(teller.self,
-						ha_path("NOT changed: \"%s\"%s; pg_haops config diff shows whether that matters",
+						ha_path("NOT changed to match the leader: included file \"%s\"%s; check for differences "
+								"with pg_haops config diff",
 								found.gl_pathv[0], found.gl_pathc > 1 ? " and others" : "")
 							.text);
 		for (size_t i = 0; i < found.gl_pathc; i++)
@@ -181,7 +187,10 @@ without_missing_includes(char *text, const char *directory, HaTeller teller)
 			if (!ha_files_exists(path.text) && strstr(path.text, HA_LOCAL_PRIVATE) == NULL)
 			{
 				*to++ = '#';
-				teller.tell(teller.self, ha_path("not included: \"%s\" is not on this machine", path.text).text);
+				teller.tell(teller.self,
+							ha_path("commented out the include of \"%s\", which does not exist on this machine",
+									path.text)
+								.text);
 			}
 		}
 		to = mempcpy(to, line.at, (size_t) line.length);
@@ -217,9 +226,10 @@ rules(HaShownFile file, const char *shown, HaTeller teller)
 	for (const char *c = shown; *c != '\0'; c++)
 		count += *c == '\n';
 	teller.tell(teller.self,
-				ha_path("as on the leader: %s, with %d %s", ha_shown_names[file], count, count == 1 ? "line" : "lines")
+				ha_path("copied from the leader: %s, with %d %s", ha_shown_names[file], count,
+						count == 1 ? "line" : "lines")
 					.text);
-	return asprintf(&text, "# As on the leader, when this member joined.\n%s", shown) > 0 ? text : NULL;
+	return asprintf(&text, "# Copied from the leader when this member joined.\n%s", shown) > 0 ? text : NULL;
 }
 
 static bool
@@ -236,7 +246,8 @@ is_at(const char *programs, const char *config, const char *setting, const char 
 		 (realpath(value, real[0].text) != NULL && realpath(wanted, real[1].text) != NULL &&
 		  strcmp(real[0].text, real[1].text) == 0) ||
 		 ha_fault(fault,
-				  "is that this server's configuration? Then let it name data_directory, hba_file and ident_file",
+				  "check that this is the server's configuration file, and set data_directory, hba_file and "
+				  "ident_file in it",
 				  "\"%s/postgresql.conf\" has %s = \"%s\", not \"%s\"", config, setting, value, wanted));
 }
 
@@ -278,7 +289,8 @@ keep_private(char **text, const char *directory, HaTeller teller)
 	}
 	ok = ok && ha_files_write(ha_path("%s/" HA_LOCAL_PRIVATE, directory).text, private, strlen(private), 0600);
 	teller.tell(teller.self,
-				"what may hold a password stands in " HA_LOCAL_PRIVATE ", for the leader keeps it private");
+				"settings that may contain a password are stored in " HA_LOCAL_PRIVATE
+				", because other accounts cannot read them on the leader");
 	free(private);
 	free(*text);
 	*text = public;
@@ -319,7 +331,7 @@ drop_missing_includes(const char *data, HaTeller teller, HaFault *fault)
 	HaPath path = ha_path("%s/postgresql.conf", data);
 	char *text = without_missing_includes(ha_files_read(path.text, TEXT_BYTES, NULL), data, teller);
 	bool ok = (text != NULL && ha_files_edit(path.text, text, strlen(text))) ||
-		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
 
 	free(text);
 	return ok;
@@ -356,7 +368,7 @@ write_files(const HaShown *shown, const char *directory, HaTeller teller, HaFaul
 			(strstr(text, "passwd") || strstr(text, "secret")))
 			ok = chmod(path.text, 0640) == 0;
 		ok = (ok && text != NULL && ha_files_edit(path.text, text, strlen(text))) ||
-			ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+			ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
 		free(text);
 		if (!ok)
 			return false;

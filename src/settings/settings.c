@@ -247,7 +247,7 @@ ha_settings_foretell(const HaLocal *local, const HaControl *control, const HaSet
 	if (!add_needs(local, control, wishes, block, &ignored) ||
 		(!wishes->no_tls && !add_if(local, "ssl", "off", "on", block, &ignored)))
 		return;
-	teller.tell(teller.self, "as a member it has lines for its own roles in pg_hba.conf, and in postgresql.conf:");
+	teller.tell(teller.self, "will add rules to pg_hba.conf, and set in postgresql.conf:");
 	for (HaSpan line; ha_conf_next(&rest, &line);)
 		if (!ha_settings_is_wished(wishes, ha_path("%.*s", ha_conf_name(line).length, line.at).text))
 			teller.tell(teller.self, ha_path("  %.*s", line.length, line.at).text);
@@ -271,7 +271,7 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 									 fault); /* PostgreSQL takes it */
 	if (fault->text[0] != '\0')
 		return false;
-	return ha_fault(fault, NULL, "the settings are too long together, or one of them holds a line end");
+	return ha_fault(fault, NULL, "the settings are too long in total, or a value contains a line break");
 }
 
 const char *
@@ -303,7 +303,7 @@ ha_settings_hba(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *f
 	}
 	if (strlen(lines) + sizeof(HA_SETTINGS_REJECTS) >= sizeof(lines))
 		return ha_fault(fault, "specify fewer, wider networks with --network",
-						"there are too many networks of members");
+						"too many member networks for pg_hba.conf");
 	memcpy(lines + strlen(lines), HA_SETTINGS_REJECTS, sizeof(HA_SETTINGS_REJECTS));
 	return ha_files_path(path, local->config, "pg_hba.conf") && ha_conffile_set_block(path, lines, HA_CONF_TOP, fault);
 }

@@ -58,9 +58,10 @@ ha_settings_check_auto_conf(const HaLocal *local, HaFault *fault)
 	return names[0] == '\0' ||
 		ha_fault(fault,
 				 strstr(names, "primary_") != NULL ?
-					 "delete the lines primary_..., and move others to the end of postgresql.conf" :
+					 "delete the primary_* lines, and move the other listed settings to the end of postgresql.conf" :
 					 "move those lines to the end of postgresql.conf, which keeps their values",
-				 "\"%s/postgresql.auto.conf\" sets %swhich the cluster must rule", local->data, names);
+				 "\"%s/postgresql.auto.conf\" overrides settings that pg_haops manages: %.*s", local->data,
+				 (int) (strlen(names) - strlen(", ")), names);
 }
 
 static bool
@@ -73,10 +74,10 @@ check_setting(const HaLocal *local, const char *name, const char *wanted, const 
 		return false;
 	if (strcmp(value, wanted) == 0)
 		return true;
-	snprintf(hint, sizeof(hint), "set %s = '%s' in postgresql.conf; if ALTER SYSTEM has set it, reset that", name,
-			 wanted);
+	snprintf(hint, sizeof(hint), "set %s = '%s' in postgresql.conf, and reset any value that ALTER SYSTEM has set",
+			 name, wanted);
 	ha_fault_clean(value);
-	return ha_fault(fault, hint, "%s is \"%.64s\": %s", name, value, why);
+	return ha_fault(fault, hint, "%s must be %s, but is \"%.64s\": %s", name, wanted, value, why);
 }
 
 static bool
@@ -91,8 +92,10 @@ check_hba_place(const HaLocal *local, HaFault *fault)
 		return false;
 	return (ha_files_path(usual, local->config, "pg_hba.conf") && stat(usual, &beside) == 0 &&
 			stat(value, &named) == 0 && named.st_dev == beside.st_dev && named.st_ino == beside.st_ino) ||
-		ha_fault(fault, "move pg_hba.conf beside postgresql.conf, or link it there",
-				 "hba_file is \"%s\", and \"%s\" is missing or another file", value, usual);
+		ha_fault(fault,
+				 "move pg_hba.conf to the directory of postgresql.conf, or create a symbolic link in that "
+				 "directory",
+				 "hba_file is \"%s\", but \"%s\" is missing or is a different file", value, usual);
 }
 
 bool
@@ -117,7 +120,8 @@ ha_settings_check_sockets(const HaLocal *local, HaFault *fault)
 			(real[length] != '/' && real[length] != '\0') || strstr(real + length, "/pgsql_tmp") != NULL)
 			continue;
 		return ha_fault(fault, "set unix_socket_directories to a directory outside of the data directory, and restart",
-						"its sockets are in the data directory: when it leads, no other member can be rewound to it");
+						"the server's sockets are in the data directory, so other members cannot be rewound while "
+						"this member is the leader");
 	}
 	return true;
 }
@@ -125,19 +129,20 @@ ha_settings_check_sockets(const HaLocal *local, HaFault *fault)
 bool
 ha_settings_check(const HaLocal *local, bool may_lead, HaFault *fault)
 {
-	static const char lost[] = "a member has it on all the same, so that what it acknowledges is not lost";
-	static const char late[] = "a member that replays late never leads; if that is meant, give it priority 0";
+	static const char lost[] = "otherwise acknowledged commits can be lost";
+	static const char late[] = "a member with delayed replay cannot become the leader; to keep the delay, set the "
+							   "member's priority to 0";
 
 	if (ha_settings_path(local->data, local->key_file) != local->key_file &&
 		strstr(local->key_file, "/pgsql_tmp") == NULL)
 		return ha_fault(fault, "move pg_haops.key_file and pg_haops.state_directory outside of the data directory",
-						"the key \"%s\" would be in every base backup", local->key_file);
+						"key file \"%s\" would be included in every base backup", local->key_file);
 	return ha_settings_check_sockets(local, fault) && check_hba_place(local, fault) &&
 		check_setting(local, "fsync", "on", lost, fault) &&
 		check_setting(local, "full_page_writes", "on", lost, fault) &&
 		(!may_lead || check_setting(local, "recovery_min_apply_delay", "0", late, fault)) &&
 		check_setting(local, "restart_after_crash", "on",
-					  "a member comes back by itself after a crash of one of its processes", fault);
+					  "a member must restart automatically after one of its processes crashes", fault);
 }
 
 /* The block's later line would count, after the files have been checked. */
@@ -152,10 +157,12 @@ check_wish(const char *setting, HaFault *fault)
 		size_t length = strlen(needed[i]);
 
 		if (strncasecmp(setting, needed[i], length) == 0 && strcasecmp(setting + length, "on") != 0)
-			return ha_fault(fault, "omit that setting", "members need %son", needed[i]);
+			return ha_fault(fault, "omit that setting", "cluster members require %son", needed[i]);
 	}
 	return strncasecmp(setting, cleanup, strlen(cleanup)) != 0 || setting[strlen(cleanup)] == '\0' ||
-		ha_fault(fault, "omit that setting", "with an archive_cleanup_command every standby would empty the archive");
+		ha_fault(fault, "omit that setting",
+				 "archive_cleanup_command cannot be set, because every standby would delete WAL "
+				 "from the archive");
 }
 
 bool
@@ -164,13 +171,13 @@ ha_settings_valid(const char *setting, HaFault *fault)
 	const char *equals = strchr(setting, '=');
 
 	if (strncasecmp(setting, "shared_preload_libraries=", 25) == 0 && strstr(setting, "pg_haops") == NULL)
-		return ha_fault(fault, "add it to the list", "shared_preload_libraries needs pg_haops");
+		return ha_fault(fault, "add pg_haops to the list", "shared_preload_libraries must include pg_haops");
 	if (strncasecmp(setting, "pg_haops.state_directory=", 25) == 0 ||
 		strncasecmp(setting, "pg_haops.key_file=", 18) == 0)
-		return ha_fault(fault, "put it into postgresql.conf first, or move the files afterwards",
-						"that place can't be given so");
+		return ha_fault(fault, "set it in postgresql.conf before you run this command, or move the files afterwards",
+						"%.*s cannot be specified with --set", (int) (equals - setting), setting);
 	if (equals != NULL && ha_conffile_name_valid(setting, (size_t) (equals - setting)) &&
 		strpbrk(equals, "\r\n") == NULL && strlen(equals) < 512)
 		return check_wish(setting, fault);
-	return ha_fault(fault, "write it as name=value", "\"%.64s\" is no setting", setting);
+	return ha_fault(fault, "write the setting as name=value, on one line", "invalid setting \"%.64s\"", setting);
 }

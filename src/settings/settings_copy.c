@@ -65,14 +65,16 @@ ha_settings_drop_copied(const HaLocal *local, HaTeller teller, HaFault *fault)
 		if (line.length == 0 || strncmp(*name, "recovery_target", strlen("recovery_target")) == 0)
 			continue;
 		if (ha_conf_is_own(line) || strcmp(*name, "restore_command") == 0)
-			teller.tell(teller.self, ha_path("left out: the leader's own ALTER SYSTEM SET %s", *name).text);
+			teller.tell(teller.self, ha_path("not copied: the leader's ALTER SYSTEM value of %s", *name).text);
 		else
 			ok = add_to_block(local, line, fault);
 	}
 	/* A server with files of its own has these there. */
 	if (ok && strcmp(local->config, local->data) != 0 &&
 		(ok = ha_conffile_unset(path.text, of_machine, &count, fault)) && count > 0)
-		teller.tell(teller.self, "left out: the leader's own ALTER SYSTEM SET of certificates, sockets and addresses");
+		teller.tell(teller.self,
+					"not copied: the leader's ALTER SYSTEM values for certificates, sockets and "
+					"addresses");
 	if (ok && text != NULL && strstr(text, HA_CONFFILE_NO_TARGET) != NULL)
 		ok = ha_conffile_keep_line(path.text, HA_CONFFILE_NO_TARGET, fault);
 	free(text);
@@ -114,7 +116,7 @@ ha_settings_check_hooks(const HaLocal *local, const HaSettingsWishes *wishes, Ha
 				ha_conf_find(altered, span).length == 0;
 		if (!ok)
 			ha_fault(fault, "remove the hook from the configuration files; to run it here, pass it with --set",
-					 "this is a copy of a member, and has that one's hook %s", name.text);
+					 "this data directory is a copy of a member, and still has that member's hook %s", name.text);
 	}
 	free(altered);
 	return ok;
@@ -135,7 +137,8 @@ tell_public(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller telle
 
 		if (ha_conf_may_be_secret(line))
 			teller.tell(teller.self,
-						ha_path("every account can read %.*s in postgresql.conf: keep passwords out of it",
+						ha_path("every account on this machine can read %.*s in postgresql.conf; do not put a "
+								"password in this setting",
 								(int) strcspn(line.at, "="), line.at)
 							.text);
 	}
@@ -144,8 +147,9 @@ tell_public(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller telle
 void
 ha_settings_tell_overridden(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller)
 {
-	static const char *const later[][2] = {{HA_LEDGER_FILE, "the cluster has a value; use ALTER SYSTEM here"},
-										   {AUTO_CONF, "ALTER SYSTEM has a value; reset it here"}};
+	static const char *const later[][2] =
+		{{HA_LEDGER_FILE, "a cluster-wide setting overrides the value; use ALTER SYSTEM on this member"},
+		 {AUTO_CONF, "ALTER SYSTEM overrides the value; run ALTER SYSTEM RESET on this member"}};
 
 	for (size_t file = 0; file < sizeof(later) / sizeof(later[0]); file++)
 	{
@@ -177,7 +181,8 @@ try_postgres(const char *const argv[], const char *what, const char *hint, HaFau
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
 	if (ha_foreign_says(why, HA_FOREIGN_UNDEFINED_SYMBOL))
-		hint = "that library was built for another release: install the newest minor release, or build it here";
+		hint = "the library was built for another PostgreSQL release; install the newest minor release, or build "
+			   "the library on this machine";
 	return ha_fault(fault, hint, "%s: postgres %s", what, why);
 }
 
@@ -200,7 +205,8 @@ ha_settings_try_wishes(const char *programs, const HaSettingsWishes *wishes, HaF
 	if (ok && !wishes->no_tls && !try_setting(postgres.text, "ssl=on", &(HaFault){0}) &&
 		try_setting(postgres.text, "ssl=off", &(HaFault){0}))
 		return ha_fault(fault,
-						"build it --with-ssl=openssl; or, on an encrypted network, create the cluster with --no-tls",
+						"build PostgreSQL with --with-ssl=openssl; or, on an encrypted network, create the cluster "
+						"with --no-tls",
 						"members replicate over TLS, but this PostgreSQL was built without OpenSSL");
 	for (int i = 0; ok && i < wishes->setting_count; i++)
 	{
@@ -258,8 +264,8 @@ ha_settings_check_dormant_rules(const HaLocal *local, HaFault *fault)
 	if (!found || !ha_pgdata_setting(local->programs, local->config, "ssl", ssl, fault))
 		return !found;
 	return strcmp(ssl, "on") == 0 ||
-		ha_fault(fault, "change hostnossl to host and remove the hostssl lines; or turn ssl on yourself",
-				 "members need ssl, and with it line %d of pg_hba.conf would change who can log in", number);
+		ha_fault(fault, "change hostnossl to host and remove the hostssl lines, or turn ssl on manually",
+				 "members require ssl = on, which would change who can log in through line %d of pg_hba.conf", number);
 }
 
 bool
@@ -272,7 +278,7 @@ ha_settings_check_tls(const HaLocal *local, HaFault *fault)
 
 	free(text);
 	if (off)
-		return ha_fault(fault, "delete that line", "\"%s/" AUTO_CONF "\" sets ssl, which the cluster must rule",
-						local->data);
+		return ha_fault(fault, "delete the ssl line from that file",
+						"\"%s/postgresql.auto.conf\" turns ssl off, but members replicate over TLS", local->data);
 	return ha_settings_check_dormant_rules(local, fault);
 }

@@ -62,8 +62,7 @@ gather(Gathered *gathered, const char *text, bool all, const char *origin, HaTel
 		ha_text_format(&moved, "%s%.*s", names[0] != '\0' ? ", " : "", name.length, name.at);
 	}
 	if (names[0] != '\0')
-		teller.tell(teller.self,
-					ha_path("for a member, these settings move from %s to postgresql.conf: %s", origin, names).text);
+		teller.tell(teller.self, ha_path("moving these settings from %s to postgresql.conf: %s", origin, names).text);
 	return true;
 }
 

@@ -48,7 +48,7 @@ set(const HaLocal *local, const char *name, const char *wanted, HaTeller teller,
 		return false;
 	if (strcmp(value, wanted) != 0 && !ha_conffile_keep_line(own.text, ha_path("%s = '%s'", name, wanted).text, fault))
 		return false;
-	teller.tell(teller.self, ha_path("%s is '%s' now", name, wanted).text);
+	teller.tell(teller.self, ha_path("changed %s to '%s'", name, wanted).text);
 	return true;
 }
 
@@ -125,12 +125,11 @@ ha_settings_check_address(const HaLocal *local, const HaSettingsWishes *wishes, 
 							  !ha_conf_listens_on(value, "127.0.0.1")));
 	if (line != 0)
 		return ha_fault(
-			fault, "change that line; if it is meant, add the address to listen_addresses yourself",
-			"members need it to listen on %s, and line %d of pg_hba.conf would let people in there without a password",
+			fault, "change that line; if such logins are intended, add the address to listen_addresses manually",
+			"the server must listen on %s for other members, but line %d of pg_hba.conf would allow logins at that "
+			"address without a password",
 			wishes->sql_host, line);
-	teller
-		.tell(teller.self,
-			  ha_path("listen_addresses gets %s, too: pg_hba.conf decides who comes in there", wishes->sql_host).text);
+	teller.tell(teller.self, ha_path("adding %s to listen_addresses; review pg_hba.conf", wishes->sql_host).text);
 	return true;
 }
 
@@ -146,9 +145,9 @@ why_dropped(const HaLocal *local, const HaSettingsWishes *wishes, const char *ho
 	if (!as_leader &&
 		trusting_line(local,
 					  !loopback_open && (is_loopback(host) || strcmp(host, "*") == 0 || ha_address_is_any(host))) != 0)
-		return "the leader does not listen there, and its pg_hba.conf has a line with trust";
+		return "the leader does not listen on that address, and pg_hba.conf allows logins without a password";
 	return !ha_address_is_any(host) && ha_address_is_foreign(host, wishes->sql_port) ?
-		"this server can't listen there" :
+		"this server cannot listen on that address" :
 		NULL;
 }
 
@@ -168,14 +167,15 @@ ha_settings_drop_addresses(const HaLocal *local, const HaSettingsWishes *wishes,
 	if (strcmp(wishes->sql_host, "*") == 0)
 		return ha_conf_listens_on(of_leader, "*") ||
 			trusting_line(local, !ha_conf_listens_on(of_leader, "127.0.0.1")) == 0 ||
-			ha_fault(fault, "change that line, or give --set listen_addresses=...",
-					 "unlike the leader it would listen on all addresses, and pg_hba.conf has a line with trust");
+			ha_fault(fault, "require a password in pg_hba.conf, or specify --set listen_addresses=...",
+					 "unlike the leader, this server would listen on all addresses, and pg_hba.conf allows logins "
+					 "without a password");
 	for (const char *host; (host = strsep(&rest, ", ")) != NULL;)
 	{
 		const char *why = host[0] != '\0' ? why_dropped(local, wishes, host, of_leader) : NULL;
 
 		if (why != NULL)
-			teller.tell(teller.self, ha_path("left out of listen_addresses: %s, for %s", host, why).text);
+			teller.tell(teller.self, ha_path("removing %s from listen_addresses, because %s", host, why).text);
 		else if (host[0] != '\0')
 			wanted = ha_path("%s%s%s", wanted.text, wanted.text[0] != '\0' ? ", " : "", host);
 		drops |= why != NULL;
@@ -204,8 +204,8 @@ ha_settings_move_address(const HaLocal *local, const HaMember *old, const HaMemb
 		trusting_line(local, opens_all && !ha_conf_listens_on(value, "127.0.0.1"));
 	if (line != 0)
 		teller.tell(teller.self,
-					ha_path("WARNING: line %d of pg_hba.conf may let people in at %s without a password: "
-							"look at it before you start the server",
+					ha_path("WARNING: line %d of pg_hba.conf may allow logins at %s without a password; review "
+							"that line before you start the server",
 							line, self->sql_host)
 						.text);
 	if (opens_all)
@@ -225,7 +225,9 @@ ha_settings_move_address(const HaLocal *local, const HaMember *old, const HaMemb
 		return false;
 	if (strcmp(ha_settings_network(local, value), "all") != 0)
 		teller.tell(teller.self,
-					ha_path("pg_hba.conf admits members from %s only: if they leave that, change it on each", value)
+					ha_path("pg_hba.conf accepts members only from %s; if a member's new address is outside that "
+							"range, change pg_hba.conf on every node",
+							value)
 						.text);
 	return true;
 }

@@ -266,7 +266,7 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 		  ha_conffile_add(plain, size, LIBRARIES, others) && add_demands(local, plain, size) &&
 		  (!archives || keep_archiving(local, altered.text, plain, size, fault)) &&
 		  ha_files_edit(path.text, plain, strlen(plain))) ||
-		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
 	free(ledger);
 	free(text);
 	free(plain);
@@ -309,7 +309,7 @@ ha_settings_end_silence(const HaLocal *local, bool archives, bool subscribes, Ha
 			cut_line(text, lines[i]);
 	}
 	ok = text == NULL || strlen(text) == length || ha_files_edit(path.text, text, strlen(text)) ||
-		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
 	free(text);
 	return ok;
 }

@@ -57,13 +57,14 @@ ha_settings_tell_last_start(const HaLocal *local, HaTeller teller)
 			snprintf(names + strlen(names), sizeof(names) - strlen(names), " %.*s", ha_conf_name(line).length, line.at);
 	if (names[0] == '\0')
 		return;
-	teller.tell(teller.self, ha_path("its last start had on the command line:%s", names).text);
 	teller.tell(teller.self,
-				"move these into postgresql.conf: --start does not give them, other members do not get them, and "
-				"on the command line they override what pg_haops sets");
+				ha_path("the server was last started with these settings on its command line:%s", names).text);
+	teller.tell(teller.self,
+				"move these settings to postgresql.conf: --start does not pass them, other members do not receive "
+				"them, and on the command line they override the settings of pg_haops");
 	if (strstr(names, " shared_preload_libraries") != NULL)
 		teller.tell(teller.self,
-					"with shared_preload_libraries there, and no pg_haops in it, the server takes NO writes");
+					"if shared_preload_libraries on the command line omits pg_haops, the server accepts NO writes");
 }
 
 /* A file that is gone was moved to its new place. */
@@ -105,14 +106,14 @@ check_option(const HaLocal *local, const HaSettingsWishes *wishes, bool starts, 
 	if (is_file)
 		return is_same_file(option->value, value) ||
 			ha_fault(fault,
-					 "give --config, and let that postgresql.conf name data_directory, hba_file and ident_file; if"
-					 " that start was a mistake, delete postmaster.opts",
-					 "the server's last start had %s = \"%s\", but \"%s\" would count", option->name, option->value,
-					 value);
+					 "specify --config, and set data_directory, hba_file and ident_file in that postgresql.conf; "
+					 "if the last start was a mistake, delete postmaster.opts",
+					 "the server was last started with %s = \"%s\", but \"%s\" would be used now", option->name,
+					 option->value, value);
 	return strcmp(option->value, value) == 0 ||
-		ha_fault(fault, "give that setting by --set; or leave out --start, and start the server as you always do",
-				 "the server's last start had %s = \"%s\" on its command line; --start would use \"%s\"", option->name,
-				 option->value, value);
+		ha_fault(fault, "specify that setting with --set, or omit --start and start the server in your usual way",
+				 "the server was last started with %s = \"%s\" on its command line; --start would use \"%s\"",
+				 option->name, option->value, value);
 }
 
 bool

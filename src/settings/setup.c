@@ -53,15 +53,15 @@ ha_setup_begin(HaSetup *setup, const HaLocal *local, HaFault *fault)
 	setup->had_folder = ha_local_is_member(local);
 	setup->conf = read_conf(local->config, "postgresql.conf");
 	if (setup->conf == NULL)
-		return ha_fault(fault, "name the directory that holds it with --config", "\"%s/postgresql.conf\": %s",
-						local->config, strerror(errno));
+		return ha_fault(fault, "specify the directory that contains this file with --config",
+						"could not read \"%s/postgresql.conf\": %s", local->config, strerror(errno));
 	setup->hba = read_conf(local->config, "pg_hba.conf");
 	if (setup->hba == NULL)
 	{
 		free(setup->conf);
 		setup->conf = NULL;
-		return ha_fault(fault, "name the directory that holds it with --config", "\"%s/pg_hba.conf\": %s",
-						local->config, strerror(errno));
+		return ha_fault(fault, "specify the directory that contains this file with --config",
+						"could not read \"%s/pg_hba.conf\": %s", local->config, strerror(errno));
 	}
 	setup->auto_conf = read_conf(local->data, "postgresql.auto.conf");
 	return true;
@@ -119,15 +119,17 @@ static const char backup_sql[] = "DO $$ BEGIN IF pg_catalog.to_regrole('" HA_LOG
 /* They are about to read every file, the key too. Whoever has made one beforehand may have a hold on it;
  * and a limit of their database would let any session keep them out. */
 static const char unheld_sql[] =
-	"DO $$ DECLARE hold text; BEGIN SELECT format('%I %s: drop that role, or take that away', r.rolname, h.what)"
-	" INTO hold FROM pg_roles r,"
+	"DO $$ DECLARE hold text; BEGIN"
+	" SELECT format('reserved role %I %s; drop that role, or remove the grant or ownership',"
+	" r.rolname, h.what) INTO hold FROM pg_roles r,"
 	" LATERAL (SELECT format('is granted to %I', u.rolname) FROM pg_auth_members m JOIN pg_roles u"
 	" ON u.oid = m.member WHERE m.roleid = r.oid AND NOT u.rolsuper UNION ALL SELECT 'owns objects' FROM pg_shdepend d"
 	" WHERE d.refclassid = 'pg_authid'::regclass AND d.refobjid = r.oid AND d.deptype = 'o') h(what)"
 	" WHERE r.rolname IN ('" HA_LOGIN_ROLE "', '" HA_LOGIN_ROLE_2 "', '" HA_LOGIN_BACKUP "');"
 	" IF FOUND THEN RAISE '%', hold; END IF;"
 	" IF (SELECT datconnlimit >= 0 FROM pg_database WHERE datname = current_database()) THEN RAISE"
-	" 'members must get in: run ALTER DATABASE " HA_LOGIN_DATABASE " CONNECTION LIMIT -1'; END IF; END $$;\n\n";
+	" 'a connection limit could lock members out; run ALTER DATABASE " HA_LOGIN_DATABASE
+	" CONNECTION LIMIT -1'; END IF; END $$;\n\n";
 
 static bool
 run_alone(const HaLocal *local, const char *input, const char *what, HaFault *fault)
@@ -200,8 +202,8 @@ ha_setup_role(const HaLocal *local, const HaKey *key, HaFault *fault)
 		ha_login_sql(role, verifier, sql[0], sizeof(sql[0])) && ha_login_sql(other, "", sql[1], sizeof(sql[1])) &&
 		snprintf(input, sizeof(input), "%s%s%s%s", unheld_sql, sql[0], sql[1], backup_sql) > 0;
 
-	snprintf(what, sizeof(what), "the role %s can't be made", role);
-	ok = ok ? run_alone(local, input, what, fault) : ha_fault(fault, NULL, "%s: there is no password for it", what);
+	snprintf(what, sizeof(what), "could not create role %s", role);
+	ok = ok ? run_alone(local, input, what, fault) : ha_fault(fault, NULL, "%s: could not generate its password", what);
 	ha_mac_wipe(password, sizeof(password));
 	ha_mac_wipe(sql, sizeof(sql));
 	ha_mac_wipe(input, sizeof(input));
@@ -221,7 +223,7 @@ ha_setup_drop_roles(const HaLocal *local, HaFault *fault)
 		" BEGIN SET LOCAL exit_on_error = off; EXECUTE format('DROP OWNED BY %I', r);"
 		" BEGIN EXECUTE format('DROP ROLE %I', r); EXCEPTION WHEN OTHERS THEN NULL; END;"
 		" SET LOCAL exit_on_error = on; EXCEPTION WHEN OTHERS THEN NULL; END; END LOOP; END $$;\n\n",
-		"the roles of pg_haops can't be dropped", fault);
+		"could not drop the roles of pg_haops", fault);
 }
 
 /* ---- Files of the state ---- */
@@ -243,10 +245,10 @@ copy_key(const HaLocal *local, const HaKey *key, HaFault *fault)
 			return false;
 		same = memcmp(there.byte, key->byte, HA_KEY_SIZE) == 0;
 		ha_key_wipe(&there);
-		return same || ha_fault(fault, NULL, "\"%s\" holds another key", local->key_file);
+		return same || ha_fault(fault, NULL, "key file \"%s\" contains a different key", local->key_file);
 	}
 	return ha_key_write(local->key_file, key) ||
-		ha_fault(fault, NULL, "\"%s\" can't be written: %s", local->key_file, strerror(errno));
+		ha_fault(fault, NULL, "could not write \"%s\": %s", local->key_file, strerror(errno));
 }
 
 bool
@@ -263,7 +265,7 @@ ha_setup_secrets(const HaLocal *local, const HaKey *key, HaFault *fault)
 		return false;
 	if (ha_files_path(conf, local->state, HA_LOCAL_SERVER_CONF) && ha_files_write(conf, empty, strlen(empty), 0600))
 		return true;
-	return ha_fault(fault, NULL, "\"%s\" can't be written: %s", conf, strerror(errno));
+	return ha_fault(fault, NULL, "could not write \"%s\": %s", conf, strerror(errno));
 }
 
 bool
@@ -276,5 +278,5 @@ ha_setup_state(const HaLocal *local, const HaHard *hard, HaFault *fault)
 		return ha_local_store_fault(local, error, fault);
 	ha_store_close(&store);
 	return ha_watermark_remove(local->state) ||
-		ha_fault(fault, NULL, "the watermark in \"%s\" can't be removed: %s", local->state, strerror(errno));
+		ha_fault(fault, NULL, "could not remove the watermark file in \"%s\": %s", local->state, strerror(errno));
 }

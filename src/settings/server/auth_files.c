@@ -103,7 +103,7 @@ plan_update(HaAuthFileKind kind, const char *ledger)
 		return update;
 	update.merged = palloc(ha_auth_rules_merged_size(file));
 	if (!ha_auth_rules_merge(file, is_shared ? rules : NULL, update.merged))
-		update.problem = psprintf("the marks of pg_haops in \"%s\" are damaged", update.path);
+		update.problem = psprintf("the marker lines of pg_haops in \"%s\" are damaged", update.path);
 	else if (kind == HA_AUTH_HBA && strcmp(update.merged, file) != 0 && !has_members_rule(file))
 		update.problem = psprintf("\"%s\" lacks the rules for the roles of pg_haops, so members could be locked out;"
 								  " copy them from \"Change client authentication\" in the runbooks",
@@ -138,7 +138,7 @@ find_invalid_rule(HaAuthFileKind kind, const char *path)
 			continue;
 		ha_bring_words(line->raw_line, (int) strlen(line->raw_line), words, sizeof(words));
 		problem = psprintf("the rule \"%s\" of %s is invalid: %s", words, ha_auth_rules_name(kind),
-						   line->err_msg != NULL ? line->err_msg : "PostgreSQL cannot read it");
+						   line->err_msg != NULL ? line->err_msg : "PostgreSQL could not parse the rule");
 	}
 	ha_auth_file_free(&file);
 	return problem;
@@ -149,7 +149,7 @@ static const char *
 write_trial(const Update *update, const char *trial)
 {
 	if (!ha_files_write(trial, update->merged, strlen(update->merged), 0600))
-		return psprintf("could not write a file beside \"%s\": %m", update->path);
+		return psprintf("could not write a temporary file in the directory of \"%s\": %m", update->path);
 	return find_invalid_rule(update->kind, trial);
 }
 
@@ -205,7 +205,8 @@ apply(HaAuthFileKind kind, const char *ledger)
 		ereport(WARNING,
 				errmsg("pg_haops: \"%s\" has been replaced, and no longer has the cluster's rules", update.path),
 				errdetail("The file stays as it is until the cluster's rules are set again."),
-				errhint("If a template writes this file, end the sharing with pg_haops config %s reset.",
+				errhint("If configuration management writes this file, stop sharing the rules with pg_haops config "
+						"%s reset.",
 						kind == HA_AUTH_HBA ? "hba" : "ident"));
 	was_replaced[kind] = update.is_replaced;
 	if (update.merged == NULL && update.problem == NULL)
@@ -247,6 +248,6 @@ ha_auth_files_look(bool reloaded)
 			ereport(WARNING,
 					errmsg("pg_haops: the cluster's rules were not applied to %s: %s", ha_auth_rules_name(kind),
 						   problem),
-					errdetail("This node keeps its file, and tries again."));
+					errdetail("The file is unchanged. This node will try again."));
 	}
 }

@@ -268,8 +268,9 @@ ha_configuration_order_blocks(void)
 	{
 		ha_shmem_say(HA_EVENT(HA_EV_OVERRIDDEN));
 		ereport(WARNING,
-				errmsg("pg_haops: server.conf is not included, or synchronous_standby_names is not as it stands there"),
-				errdetail("This member can't become the leader."),
+				errmsg("pg_haops: server.conf is not included, or its value of synchronous_standby_names is "
+					   "overridden"),
+				errdetail("This member cannot become the leader."),
 				errhint("postgresql.conf must end with the include of server.conf, and postgresql.auto.conf must"
 						" not set synchronous_standby_names."));
 	}

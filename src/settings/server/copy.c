@@ -95,7 +95,8 @@ release(void)
 		return;
 	if (ha_shown_member_file() != NULL)
 		ereport(FATAL,
-				(errmsg("pg_haops: this is a base backup, but its configuration includes \"%s\" of a member",
+				(errmsg("pg_haops: this is a base backup, but its configuration includes the file \"%s\" of a "
+						"cluster member",
 						ha_shown_member_file()),
 				 errhint("Point the two include_if_exists lines at the end of postgresql.conf to this data "
 						 "directory.")));
@@ -116,15 +117,17 @@ release(void)
 		ereport(WARNING,
 				(errmsg("pg_haops: this base backup was restored at the address of a member, so it stays read-only"),
 				 errdetail("Another member may be the leader, and clients could write to both."),
-				 errhint("To make it a member again, remove the old one with \"pg_haops leave --member\" and run "
-						 "\"pg_haops join --replace\". If the whole cluster is lost, run \"pg_ctl promote\".")));
+				 errhint("To make this server a member again, remove the old member with \"pg_haops leave "
+						 "--member\" and run \"pg_haops join --replace\". If the whole cluster is lost, run "
+						 "\"pg_ctl promote\".")));
 		return;
 	}
 	ereport(WARNING,
-			(errmsg("pg_haops: this is a base backup of a member: it starts as a %s",
-					standby ? "plain standby" : "server of its own, which takes writes"),
-			 errdetail("Archiving, subscriptions and alerts are off: it shares archive and slots with its origin."),
-			 errhint("Keep the cluster's clients away from it, and stop jobs that it runs itself.")));
+			(errmsg("pg_haops: this is a base backup of a member; starting as a %s",
+					standby ? "plain standby" : "standalone server that accepts writes"),
+			 errdetail("Archiving, subscriptions and alerts are off, because this copy would use the same archive "
+					   "and slots as the original server."),
+			 errhint("Do not let the cluster's clients connect to this server, and disable its scheduled jobs.")));
 }
 
 /* A copy is started as its origin is, and the command line counts more than those lines. */
@@ -178,8 +181,9 @@ ha_copy_require_state(void)
 
 	if (lacks_state(directory))
 		ereport(FATAL,
-				(errmsg("pg_haops: there is no state directory \"%s\"", directory),
-				 errhint("If it is a volume, mount it. \"pg_haops uninstall\" makes this a plain standby.")));
+				(errmsg("pg_haops: state directory \"%s\" does not exist", directory),
+				 errhint("If the directory is on a volume, mount the volume. To turn this server into a plain "
+						 "standby, run \"pg_haops uninstall\".")));
 }
 
 static ClientAuthentication_hook_type prev_authentication;
@@ -192,7 +196,7 @@ refuse_members(Port *port, int status)
 	if (status == STATUS_OK && (ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0))
 		ereport(FATAL,
 				(errcode(ERRCODE_NO_MEMBER),
-				 errmsg("this server is no member of a cluster: the role \"%s\" does not log in", port->user_name)));
+				 errmsg("this server is not a member of a cluster, so role \"%s\" cannot log in", port->user_name)));
 }
 
 void

@@ -85,9 +85,9 @@ why_no_start(const ConfigVariable *lines)
 	if (lines == NULL)
 		return NULL;
 	if (libraries != NULL && strstr(libraries, "pg_haops") == NULL)
-		return "shared_preload_libraries would not hold pg_haops at its next start";
+		return "shared_preload_libraries would not include pg_haops after a restart";
 	if (level != NULL && pg_strcasecmp(level, "minimal") == 0)
-		return "it would not start again with wal_level = minimal";
+		return "the server would not start again with wal_level = minimal";
 	return NULL;
 }
 
@@ -130,10 +130,11 @@ why_unreachable_next(const ConfigVariable *lines)
 	if (self == NULL)
 		return NULL;
 	if (lines != NULL && addresses != NULL && surely_lacks(addresses, self->sql_host))
-		return psprintf("listen_addresses would lack its address %s at its next start", self->sql_host);
+		return psprintf("listen_addresses would not include the member's address %s after a restart", self->sql_host);
 	if (port != NULL && PostPortNumber == self->sql_port && parse_int(port, &number, 0, NULL) &&
 		number != PostPortNumber)
-		return psprintf("its port would be %d at its next start, and the cluster knows %d", number, PostPortNumber);
+		return psprintf("port would be %d after a restart, but the other members connect to port %d", number,
+						PostPortNumber);
 	return NULL;
 }
 
@@ -143,7 +144,8 @@ why_unreachable(void)
 	const HaMember *self = find_self();
 
 	return self != NULL && surely_lacks(ListenAddresses, self->sql_host) ?
-		psprintf("listen_addresses lacks its address %s: add it, and restart", self->sql_host) :
+		psprintf("listen_addresses does not include the member's address %s; add the address and restart",
+				 self->sql_host) :
 		NULL;
 }
 
@@ -234,7 +236,8 @@ why_no_followers(void)
 {
 	return may_admit_members(true) ?
 		NULL :
-		"pg_hba.conf lets no member stream WAL from it; copy the lines of pg_haops from another";
+		"pg_hba.conf does not allow replication connections from members; copy the pg_haops lines from another "
+		"member";
 }
 
 /* Nobody could be rewound to it, nor compare the logins of clients with it. */
@@ -242,7 +245,8 @@ static const char *
 why_no_questions(void)
 {
 	return may_admit_members(false) ? NULL :
-									  "pg_hba.conf lets no member log in; copy the lines of pg_haops from another";
+									  "pg_hba.conf does not allow members to log in; copy the pg_haops lines from "
+									  "another member";
 }
 
 /* The leader tells of its own disks by rules. */
@@ -258,12 +262,12 @@ static const char *
 why_no_promotion(void)
 {
 	if (access("pg_wal", W_OK) != 0)
-		return psprintf("it can't make files in pg_wal, as a promotion does: %m");
+		return psprintf("a promotion would fail because pg_wal is not writable: %m");
 	if (is_short_of("pg_wal", PROMOTION_SEGMENTS * (uint64) wal_segment_size))
-		return "the disk of its pg_wal is full, and a promotion needs new files";
+		return "a promotion would fail because the disk of pg_wal is full";
 	if (is_short_of(".", SMALL_FILES_BYTES))
-		return "the disk of its data directory is full, and a promotion needs new files";
-	return access(".", W_OK) != 0 ? psprintf("it can't make files in its data directory, as a promotion does: %m") :
+		return "a promotion would fail because the disk of the data directory is full";
+	return access(".", W_OK) != 0 ? psprintf("a promotion would fail because the data directory is not writable: %m") :
 									NULL;
 }
 

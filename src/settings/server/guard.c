@@ -13,8 +13,8 @@
 
 static ProcessUtility_hook_type prev_process_utility_hook = NULL;
 
-static const char set_sync[] = "haops.set_sync() says how many standbys a commit waits for.";
-static const char in_file[] = "Write it into postgresql.conf.";
+static const char set_sync[] = "Use haops.set_sync() to set how many standbys a commit waits for.";
+static const char in_file[] = "Set this parameter in postgresql.conf.";
 
 /* What server.conf sets (orders.c), and what to do instead. */
 static const struct
@@ -46,13 +46,14 @@ ha_guard_setting(const char *name, const char *value)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("with this value of \"%s\" the server could not start as a member of the cluster", name),
-				 errhint("A member needs pg_haops among its libraries, and a wal_level of replica or logical.")));
+				 errhint("A member requires pg_haops in shared_preload_libraries, and a wal_level of replica or "
+						 "logical.")));
 	for (size_t i = 0; i < lengthof(ruled); i++)
 	{
 		if (pg_strcasecmp(name, ruled[i].name) == 0)
 			ereport(ERROR,
 					(errcode(ERRCODE_CANT_CHANGE_RUNTIME_PARAM),
-					 errmsg("\"%s\" is set by the cluster, on each member as its role needs it", ruled[i].name),
+					 errmsg("\"%s\" cannot be set this way, because pg_haops manages it on each member", ruled[i].name),
 					 ruled[i].hint != NULL ? errhint("%s", ruled[i].hint) : 0));
 	}
 }
@@ -72,7 +73,9 @@ keep_database(const char *name)
 	if (name != NULL && strcmp(name, HA_LOGIN_DATABASE) == 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
-				 errmsg("members of the cluster connect to the database \"%s\": it stays, and open to all", name),
+				 errmsg("cannot drop, rename or restrict database \"%s\", because members of the cluster connect "
+						"to it",
+						name),
 				 errhint("Limit the connections of roles, or those of other databases.")));
 }
 
@@ -82,7 +85,7 @@ keep_role(const char *name)
 	if (name != NULL && ha_login_is_role(name))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
-				 errmsg("members of the cluster log in by the role \"%s\": it stays as it is, and for them alone",
+				 errmsg("cannot alter, drop or grant role \"%s\", because members of the cluster log in with it",
 						name)));
 }
 
@@ -121,7 +124,8 @@ set_for_database(const char *name, const VariableSetStmt *set)
 		!superuser())
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("members of the cluster connect to the database \"%s\": only a superuser gives it settings",
+				 errmsg("only a superuser can change the settings of database \"%s\", because members of the "
+						"cluster connect to it",
 						name),
 				 errhint("Use ALTER ROLE ... IN DATABASE ... SET.")));
 }
@@ -205,7 +209,7 @@ prepare_transaction(const TransactionStmt *statement)
 	if (statement->kind == TRANS_STMT_PREPARE && strstr(statement->gid, "desc: ") != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("a transaction identifier must not contain \"desc: \" in a cluster of pg_haops")));
+				 errmsg("a transaction identifier must not contain \"desc: \" in a pg_haops cluster")));
 }
 
 /* ---- The hook ---- */

@@ -62,7 +62,7 @@ try_libraries(const char *value, bool local)
 	List *names;
 
 	if (!SplitDirectoriesString(pstrdup(value), ',', &names))
-		ereport(ERROR, (errmsg("\"%s\" is no list of libraries", value)));
+		ereport(ERROR, (errmsg("\"%s\" is not a valid list of libraries", value)));
 	for (int i = 0; i < list_length(names); i++)
 	{
 		const char *name = list_nth(names, i);
@@ -88,7 +88,7 @@ refuse_no_room_for_origins(const char *name, int number)
 	systable_endscan(scan);
 	table_close(origins, AccessShareLock);
 	if (number < count)
-		ereport(ERROR, (errmsg("members need %s = %d at least, for their replication origins", name, count)));
+		ereport(ERROR, (errmsg("%s must be at least %d, the number of existing replication origins", name, count)));
 }
 
 static void
@@ -99,7 +99,7 @@ refuse_no_room_for_slots(int number)
 	for (int i = 0; i < max_replication_slots; i++)
 		count += ReplicationSlotCtl->replication_slots[i].in_use;
 	if (number < count)
-		ereport(ERROR, (errmsg("members need max_replication_slots = %d at least, for their slots", count)));
+		ereport(ERROR, (errmsg("max_replication_slots must be at least %d, the number of existing slots", count)));
 }
 
 static void
@@ -138,9 +138,9 @@ refuse_unfit(const char *name, const char *value)
 		if (pg_strcasecmp(name, needed[i].name) != 0)
 			continue;
 		if (needed[i].least == 1 && parse_bool(value, &on) && !on)
-			ereport(ERROR, (errmsg("members need %s = on", needed[i].name)));
+			ereport(ERROR, (errmsg("%s must be on for cluster members", needed[i].name)));
 		if (needed[i].least > 1 && parse_int(value, &number, 0, NULL) && number < needed[i].least)
-			ereport(ERROR, (errmsg("members need %s = %d at least", needed[i].name, needed[i].least)));
+			ereport(ERROR, (errmsg("%s must be at least %d for cluster members", needed[i].name, needed[i].least)));
 	}
 	if (parse_int(value, &number, 0, NULL))
 		refuse_no_room_for_origins(name, number);
@@ -149,16 +149,20 @@ refuse_unfit(const char *name, const char *value)
 	if ((pg_strcasecmp(name, "wal_sender_timeout") == 0 || pg_strcasecmp(name, "wal_receiver_timeout") == 0 ||
 		 pg_strcasecmp(name, "pg_haops.stall_limit") == 0) &&
 		parse_int(value, &number, GUC_UNIT_MS, NULL) && number > 0 && number < 1000)
-		ereport(ERROR, (errmsg("members need %s = 1s at least; a number without a unit means milliseconds", name)));
+		ereport(ERROR, (errmsg("%s must be at least 1s; a number without a unit means milliseconds", name)));
 	if (pg_strcasecmp(name, "wal_level") == 0 && pg_strcasecmp(value, "logical") != 0)
 		refuse_logical_slots();
 	if (pg_strcasecmp(name, "wal_log_hints") == 0 && parse_bool(value, &on) && !on && !DataChecksumsEnabled())
-		ereport(ERROR, (errmsg("without checksums, members need wal_log_hints = on to be rewound")));
+		ereport(ERROR,
+				(errmsg("wal_log_hints must be on, because a rewind requires it when data checksums are "
+						"disabled")));
 	if (pg_strcasecmp(name, "archive_cleanup_command") == 0 && value[0] != '\0')
-		ereport(ERROR, (errmsg("with an archive_cleanup_command every standby would empty the archive")));
+		ereport(ERROR,
+				(errmsg("archive_cleanup_command cannot be set, because every standby would delete WAL from "
+						"the archive")));
 	if (pg_strcasecmp(name, "recovery_min_apply_delay") == 0 || pg_strncasecmp(name, "recovery_target", 15) == 0 ||
 		pg_strncasecmp(name, "unix_socket_", 12) == 0 || pg_strcasecmp(name, "log_directory") == 0)
-		ereport(ERROR, (errmsg("\"%s\" belongs to one machine", name)));
+		ereport(ERROR, (errmsg("\"%s\" is specific to each machine, and cannot be set for the whole cluster", name)));
 }
 
 static void
@@ -167,20 +171,21 @@ try_setting(const char *name, const char *value)
 	int blocks;
 
 	if (GetConfigOptionFlags(name, true) & (GUC_DISALLOW_IN_FILE | GUC_DISALLOW_IN_AUTO_FILE))
-		ereport(ERROR, (errmsg("\"%s\" can't be set for the whole cluster", name)));
+		ereport(ERROR, (errmsg("\"%s\" cannot be set for the whole cluster", name)));
 	ha_guard_setting(name, value);
 	(void) set_config_option(name, value, PGC_POSTMASTER, PGC_S_TEST, GUC_ACTION_SET, false, ERROR, false);
 	refuse_unfit(name, value);
 	if (pg_strcasecmp(name, "pg_haops.database") == 0)
 		(void) get_database_oid(value, false);
 	if (pg_strcasecmp(name, "log_filename") == 0 && strchr(value, '/') != NULL)
-		ereport(ERROR, (errmsg("log_filename is a name in log_directory, without a slash")));
+		ereport(ERROR, (errmsg("log_filename must be a file name without a slash")));
 	if (pg_strcasecmp(name, "local_preload_libraries") == 0 || pg_strcasecmp(name, "session_preload_libraries") == 0)
 		try_libraries(value, pg_tolower(name[0]) == 'l');
 	if (pg_strcasecmp(name, "archive_library") == 0 && strcmp(value, "pg_haops") == 0 &&
 		strcmp(GetConfigOption(name, false, false), value) != 0 && ha_guc_archive_command[0] == '\0')
 		ereport(ERROR,
-				(errmsg("nothing would be archived: first set pg_haops.archive_command in its postgresql.conf")));
+				(errmsg("no WAL would be archived; first set pg_haops.archive_command in this member's "
+						"postgresql.conf")));
 	if (pg_strcasecmp(name, "archive_library") == 0)
 		try_libraries(value, false);
 	if (pg_strcasecmp(name, "shared_buffers") == 0 && parse_int(value, &blocks, GUC_UNIT_BLOCKS, NULL) &&
@@ -198,13 +203,16 @@ try_text(const char *text)
 	FILE *file;
 
 	if (strlen(text) >= HA_LEDGER_SIZE || ha_ledger_version(text) < 0)
-		ereport(ERROR, (errmsg("that is no file of the cluster's settings")));
+		ereport(ERROR, (errmsg("the file of cluster-wide settings is invalid or too large")));
 	for (HaSpan line; ha_ledger_next_setting(&rest, &line);)
 	{
 		HaSpan name = ha_conf_name(line);
 
 		if (ha_conf_is_own(line) || ha_conf_is(name, "listen_addresses"))
-			ereport(ERROR, (errmsg("\"%.*s\" belongs to one machine, or is set by pg_haops", name.length, name.at)));
+			ereport(ERROR,
+					(errmsg("\"%.*s\" is specific to each machine or managed by pg_haops, and cannot be set "
+							"for the whole cluster",
+							name.length, name.at)));
 	}
 	file = fmemopen(unconstify(char *, text), strlen(text), "r");
 	if (file == NULL)
@@ -257,12 +265,12 @@ store(const char *text)
 {
 	LWLockAcquire(AutoFileLock, LW_EXCLUSIVE);
 	if (ha_ledger_version(text) != ha_ledger_version(ha_ledger_read()) + 1)
-		ereport(ERROR, (errmsg("somebody else has changed the cluster's settings meanwhile")));
+		ereport(ERROR, (errmsg("the cluster's settings were changed concurrently by another command")));
 	if (!write_record(text))
-		ereport(ERROR, (errmsg("this server takes no writes at the moment")));
+		ereport(ERROR, (errmsg("this server is not accepting writes at the moment")));
 	write_file(text, ERROR);
 	LWLockRelease(AutoFileLock);
-	ereport(LOG, (errmsg("pg_haops: the cluster's settings have version %d", ha_ledger_version(text))));
+	ereport(LOG, (errmsg("pg_haops: stored version %d of the cluster's settings", ha_ledger_version(text))));
 	tell_change(text);
 }
 

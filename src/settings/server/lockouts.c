@@ -81,7 +81,7 @@ load_rules(char *path)
 	PG_TRY();
 	{
 		if (!ha_logins_read_rules() && path != usual)
-			ereport(ERROR, errcode(ERRCODE_CONFIG_FILE_ERROR), errmsg("PostgreSQL cannot load these rules"));
+			ereport(ERROR, errcode(ERRCODE_CONFIG_FILE_ERROR), errmsg("PostgreSQL could not load these rules"));
 	}
 	PG_FINALLY();
 	{

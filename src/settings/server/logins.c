@@ -435,41 +435,52 @@ ha_logins_refusal(void)
 	expired = authorities[0] != '\0' &&
 		ha_certificate_lists_expired(ha_shown_after_reload("ssl_crl_file"), ha_shown_after_reload("ssl_crl_dir"));
 	if (!read_rules() && rest[0] == '\0')
-		return "pg_hba.conf has an error; pg_hba_file_rules names the line";
+		return "pg_hba.conf has an error; see the view pg_hba_file_rules for the line";
 	if (rest[0] != '\0' && !admits_followers())
-		return "its pg_hba.conf would let no member follow it: see \"Change settings\" in the runbooks";
+		return "pg_hba.conf would reject replication connections from members; see \"Change settings\" in the "
+			   "runbooks";
 	for (HaSeenLogin login; strlen(rest) >= 2 * sizeof(login); rest += 2 * sizeof(login))
 	{
 		UserAuth method;
 
 		decode(rest, &login);
 		if (login.role[0] == '\0' && login.address[0] != '\0' && !has_side_door())
-			return psprintf("clients use the leader's second address %s, and listen_addresses here has none",
+			return psprintf("clients connect to an additional address of the leader (%s), but listen_addresses on "
+							"this member has no additional address",
 							login.address);
 		/* Without authorities no certificate is asked for; with others the handshake fails, whatever the rules say. */
 		if (login.authority != 0 && authorities[0] != '\0' && !ha_certificate_trusts(authorities, login.authority))
-			return psprintf("its ssl_ca_file lacks the authority of the certificate of %s", login.role);
+			return psprintf("ssl_ca_file lacks the certificate authority that issued the client certificate of "
+							"role \"%s\"",
+							login.role);
 		if (login.tls > 1 && login.tls < tls_min)
-			return psprintf("its " TLS_MIN " would not admit %s, who comes with TLS 1.%d", login.role, login.tls - 10);
+			return psprintf("ssl_min_protocol_version would reject role \"%s\", which uses TLS 1.%d", login.role,
+							login.tls - 10);
 		if (login.certificate && expired)
-			return psprintf("a list of its ssl_crl_file or ssl_crl_dir has expired, and %s shows a certificate",
+			return psprintf("a revocation list in ssl_crl_file or ssl_crl_dir has expired, and role \"%s\" uses a "
+							"client certificate",
 							login.role);
 		if (login.certificate && authorities[0] == '\0' && method_for(&login) != uaReject)
 		{
 			login.certificate = false;
 			if (method_for(&login) == uaReject)
-				return psprintf("%s logs in by a certificate, and it has no ssl_ca_file", login.role);
+				return psprintf("role \"%s\" logs in with a client certificate, but ssl_ca_file is not set",
+								login.role);
 		}
 		if (login.role[0] != '\0' && find_method(&login, &method) && !is_enough(login.method, method) &&
 			!admits_from_home(login))
-			return psprintf("pg_hba.conf would %s %s from %s to the database %s%s",
-							method == uaReject ? "not admit" : "ask another proof of", login.role, login.address,
-							login.database, method == uaReject ? ", as the leader does" : " than the leader");
+			return psprintf(
+				method == uaReject ?
+					"pg_hba.conf would reject role \"%s\" from %s to database \"%s\", which the leader accepts" :
+					"pg_hba.conf would require a different authentication method for role \"%s\" from %s "
+					"to database \"%s\"",
+				login.role, login.address, login.database);
 		if (login.role[0] != '\0' && ha_entry_lacking_locale(login.database) != NULL)
-			return psprintf("its machine lacks the locale %s of the database %s: install it, and restart",
+			return psprintf("locale \"%s\" of database \"%s\" is not installed; install the locale and restart the "
+							"server",
 							ha_entry_lacking_locale(login.database), login.database);
 		if (login.writes && !writes)
-			return "default_transaction_read_only is on, and not on the leader";
+			return "default_transaction_read_only is on, but is off on the leader";
 	}
 	return "";
 }

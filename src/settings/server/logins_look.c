@@ -90,7 +90,8 @@ refusal_by_library(void)
 	for (int i = 0; i < list_length(names); i++)
 	{
 		if (strstr(why.text, list_nth(names, i)) != NULL)
-			return psprintf("nobody can log in: session_preload_libraries has %s", (char *) list_nth(names, i));
+			return psprintf("logins fail because library \"%s\" in session_preload_libraries could not be loaded",
+							(char *) list_nth(names, i));
 	}
 	return NULL;
 }
@@ -123,7 +124,7 @@ refusal_by_file(const char *setting, const char *value, const char *below)
 							strncmp(name, LIBDIR_WORD, strlen(LIBDIR_WORD)) == 0 ?
 							   psprintf("%s%s", pkglib_path, name + strlen(LIBDIR_WORD)) :
 							   name))
-			return psprintf("nobody can log in: %s has %s", setting, name);
+			return psprintf("logins would fail because %s lists library \"%s\", which is not installed", setting, name);
 	}
 	return NULL;
 }
@@ -136,7 +137,7 @@ refusal_by_hook(const char *setting)
 	char *program = pnstrdup(command, strcspn(command, " \t"));
 
 	return program[0] == '/' && strpbrk(program, "\\'\"") == NULL && access(program, X_OK) != 0 ?
-		psprintf("%s can't be run: \"%s\": %m", setting, program) :
+		psprintf("the hook %s cannot execute \"%s\": %m", setting, program) :
 		NULL;
 }
 
@@ -187,7 +188,7 @@ refusal_by_role(const HaStatus *status)
 	char *value = answer_of(status, status->id, HA_SQL(OF_ROLES_SQL));
 	char *text = value != NULL ? refusal_by_file("session_preload_libraries", value, "") : NULL;
 
-	return text != NULL ? psprintf("as a role or to a database of pg_db_role_setting %s", text) : NULL;
+	return text != NULL ? psprintf("%s (set for a role or database; see pg_db_role_setting)", text) : NULL;
 }
 
 /* One whose files the leader has, and this member has not; NULL = none is known. */
@@ -234,7 +235,9 @@ refusal_by_extension(const HaStatus *status)
 
 		next = atooid(row[0]);
 		if (name != NULL)
-			return psprintf("its machine lacks the extension %s of the database %s: install it", name, database);
+			return psprintf("extension \"%s\" of database \"%s\" is not installed on this machine; install its "
+							"package",
+							name, database);
 	}
 	return NULL;
 }
@@ -247,7 +250,7 @@ find_refusal(const HaStatus *status)
 	static HaUs silent_us = 0;	/* the same, without a word */
 	char *text = ha_shown_will_be_on("ssl") || !ha_fitness_needs_tls() ?
 		refusal_by_file("local_preload_libraries", NULL, "plugins/") :
-		pstrdup("ssl is off: no member could follow it");
+		pstrdup("ssl is off, so other members could not replicate from this member");
 	bool asked;
 
 	text = text != NULL ? text : refusal_by_file("session_preload_libraries", NULL, "");
@@ -259,7 +262,7 @@ find_refusal(const HaStatus *status)
 	silent_us = !asked || why.code != HA_FAULT_TIMEOUT ? 0 : silent_us != 0 ? silent_us : ha_clock_boot_us();
 	if (silent_us != 0 && ha_clock_boot_us() - silent_us >= SILENT_US)
 		return pstrdup(
-			"its server has answered no login for 40 s: its postmaster may hang, or the machine is overloaded");
+			"the server has not answered a login for 40 s; the postmaster may be hung, or the machine overloaded");
 	if (!asked || (text == NULL && is_for_load()))
 		return NULL;
 	failing_us = text != NULL ? 0 : failing_us != 0 ? failing_us : ha_clock_boot_us();
@@ -271,10 +274,11 @@ find_refusal(const HaStatus *status)
 	}
 	text = text != NULL ? text : refusal_by_library();
 	if (text == NULL && strstr(why.text, strerror(ECONNREFUSED)) != NULL)
-		return psprintf("listen_addresses or port lacks its address %s: add it, and restart",
-						ha_config_member(&status->config, status->id)->sql_host);
+		return psprintf(
+			"the server refuses connections at the member's address %s; correct listen_addresses or port, and restart",
+			ha_config_member(&status->config, status->id)->sql_host);
 	if (text == NULL && ha_clock_boot_us() - failing_us >= FAILING_US)
-		return psprintf("logins can't be tried there: %s", why.text);
+		return psprintf("could not test client logins on this member: %s", why.text);
 	return text;
 }
 

@@ -111,7 +111,7 @@ run(const char *folder)
 	char *fatal;
 
 	if (!ha_configuration_begin_child(&child, argv))
-		ereport(ERROR, (errmsg("could not try a start of the server: %m")));
+		ereport(ERROR, (errmsg("could not run a test start of the server: %m")));
 	while (!ha_child_serve(&child, ha_clock_now()))
 	{
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, TURN_MS, PG_WAIT_EXTENSION);
@@ -120,7 +120,7 @@ run(const char *folder)
 	}
 	if (child.exit_code == 0)
 		return collects && !ha_files_can_fill(log_directory) ?
-			psprintf("log_directory \"%s\" can't be written: %m", log_directory) :
+			psprintf("could not write to log_directory \"%s\": %m", log_directory) :
 			NULL;
 	child.output[Min(child.output_bytes, sizeof(child.output) - 1)] = '\0';
 	fatal = strstr(child.output, "FATAL:  ");
@@ -131,7 +131,7 @@ run(const char *folder)
 		fatal = strchr(fatal, '\n') + 1;
 	fatal[strcspn(fatal, "\n")] = '\0';
 	ha_fault_clean(fatal);
-	return fatal[0] != '\0' ? pstrdup(fatal) : "the cause is not known";
+	return fatal[0] != '\0' ? pstrdup(fatal) : "the cause is unknown";
 }
 
 static void
