@@ -74,7 +74,8 @@ renew_credentials(const HaLocal *local, HaFault *fault)
 	bool ok;
 
 	if (error != HA_KEY_OK)
-		return ha_fault(fault, ha_key_hint(error), "the key file \"%s\": %s", local->key_file, ha_key_text(error));
+		return ha_fault(fault, ha_key_hint(error), "could not use key file \"%s\": %s", local->key_file,
+						ha_key_text(error));
 	ok = ha_login_write_authority(local->state, &ring.key, ring.two ? &ring.also : NULL, fault) &&
 		ha_login_write_passfile(local->state, &ring.key, ring.two ? &ring.also : NULL, fault);
 	ha_keyring_wipe(&ring);

@@ -28,11 +28,11 @@ ha_workers_register(bool member)
 	int needed = ha_workers_reserved(member);
 
 	if (!member && max_worker_processes < needed + max_parallel_workers)
-		ereport(
-			LOG,
-			(errmsg("pg_haops: up to %d workers are needed for alerts and samples, and lacking for parallel queries",
-					needed),
-			 errhint("Set max_worker_processes to %d.", needed + max_parallel_workers)));
+		ereport(LOG,
+				(errmsg("pg_haops: alerts and samples use up to %d background workers, which leaves too few for "
+						"parallel queries",
+						needed),
+				 errhint("Set max_worker_processes to %d.", needed + max_parallel_workers)));
 	if (member)
 	{
 		parallel_max = Max(max_parallel_workers, max_worker_processes - needed);

@@ -127,8 +127,9 @@ ha_request_table_define(void)
 		if ((requests[i].answer == NULL) != (show[i] == NULL))
 			elog(FATAL, "QUESTION_ROWS does not match the request \"%s\"", requests[i].name);
 		if (show[i] != NULL)
-			DefineCustomStringVariable(requests[i].name, "Answers the program pg_haops and the other members.", NULL,
-									   &unused[i], "", PGC_INTERNAL,
+			DefineCustomStringVariable(requests[i].name,
+									   "Internal: answers a request of the pg_haops program or of another member.",
+									   NULL, &unused[i], "", PGC_INTERNAL,
 									   GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL, show[i]);
 	}
 }

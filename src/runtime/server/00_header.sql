@@ -14,8 +14,8 @@ SET LOCAL transform_null_equals = off;
 DO $$
 BEGIN
 	IF NOT pg_catalog.current_setting('standard_conforming_strings')::boolean THEN
-		RAISE 'pg_haops is not created with standard_conforming_strings = off' USING HINT =
-			'SET it on in this session.';
+		RAISE 'cannot install or update pg_haops with standard_conforming_strings = off' USING HINT =
+			'Run SET standard_conforming_strings = on in this session.';
 	END IF;
 	-- A newer library is accepted, because an update over several versions runs the scripts of the earlier ones.
 	IF EXISTS (SELECT FROM pg_settings WHERE name = 'pg_haops.state_directory')

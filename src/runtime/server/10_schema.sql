@@ -11,11 +11,13 @@ BEGIN
 		ON (e.tableoid, e.oid) = (d.refclassid, d.refobjid) WHERE e.extname = 'pg_haops')
 	THEN -- an update: our tables are published already
 		RAISE WARNING 'publication "%" includes the tables of pg_haops, which this update changes', publication
-			USING HINT = 'If its subscribers have the extension, update it there, too.';
+			USING HINT = 'If its subscribers have the extension, update the extension on them too.';
 	ELSE
-		RAISE EXCEPTION 'publication "%" would take up the tables of pg_haops, and stop its subscribers', publication
-			USING ERRCODE = 'object_not_in_prerequisite_state', HINT = 'Publish FOR TABLES IN SCHEMA instead. If its '
-				'consumers leave out the schemas haops and haops_internal, first SET haops.published = on.';
+		RAISE EXCEPTION 'publication "%" would include the tables of pg_haops, which would stop its subscribers',
+			publication
+			USING ERRCODE = 'object_not_in_prerequisite_state', HINT =
+				'Publish FOR TABLES IN SCHEMA instead. If all consumers skip the schemas haops and haops_internal, '
+				'run SET haops.published = on and try again.';
 	END IF;
 END
 $$;
@@ -25,7 +27,7 @@ COMMENT ON SCHEMA haops IS 'pg_haops: views and functions for administrators';
 
 -- Everything that only the views, the functions and the workers of pg_haops use. It may change in every version.
 CREATE SCHEMA haops_internal;
-COMMENT ON SCHEMA haops_internal IS 'pg_haops: what the objects in schema haops are made of; not to be used directly';
+COMMENT ON SCHEMA haops_internal IS 'pg_haops: internal objects behind schema haops; not to be used directly';
 
 -- Roles belong to the whole server and may exist already. An existing role gets no rights here: it may belong to
 -- somebody else.
@@ -61,10 +63,12 @@ BEGIN
 				WHERE m.roleid = r.oid AND m.member = h.oid AND (m.admin_option OR r.rolname = 'haops_worker')))
 	LOOP
 		IF held.rolname = 'haops_worker' THEN
-			RAISE EXCEPTION 'whoever logs in as "%" can use the role haops_worker', held.holder
-				USING ERRCODE = 'object_not_in_prerequisite_state', HINT = 'Drop that role, or take it from him.';
+			RAISE EXCEPTION 'a login as "%" can use the privileges of the internal role haops_worker', held.holder
+				USING ERRCODE = 'object_not_in_prerequisite_state', HINT =
+					'Revoke haops_worker from that role, or drop the role haops_worker so that pg_haops creates it.';
 		END IF;
-		RAISE WARNING 'whoever logs in as "%" controls the role %, which gets rights now', held.holder, held.rolname;
+		RAISE WARNING 'a login as "%" controls the existing role %, which now receives privileges from pg_haops',
+			held.holder, held.rolname;
 	END LOOP;
 END
 $$;
@@ -77,11 +81,11 @@ CREATE FUNCTION haops_internal.readable(text) RETURNS text
 LANGUAGE C IMMUTABLE STRICT PARALLEL SAFE
 AS 'MODULE_PATHNAME', 'ha_api_readable';
 COMMENT ON FUNCTION haops_internal.readable(text) IS
-'the text, with a question mark for each byte that is invalid, or that a client in UTF8 could not get';
+'the text, with a question mark for each byte that is invalid or cannot be converted to UTF8';
 
 CREATE FUNCTION haops_internal.from_utf8(bytea) RETURNS text
 LANGUAGE C STABLE STRICT PARALLEL SAFE
 AS 'MODULE_PATHNAME', 'ha_api_from_utf8';
 COMMENT ON FUNCTION haops_internal.from_utf8(bytea) IS
-'the text, with question marks for what this database can''t hold';
+'the text, with question marks for characters that the encoding of this database lacks';
 GRANT EXECUTE ON FUNCTION haops_internal.readable(text), haops_internal.from_utf8(bytea) TO pg_monitor, haops_operator;

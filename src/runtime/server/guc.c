@@ -184,12 +184,12 @@ define_limits(void)
 							&ha_guc_async_lag_limit_kb, 0, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_KB, check_lag_limit, NULL,
 							NULL);
 	DefineCustomIntVariable("pg_haops.pause_limit", "The leader ends a pause of automatic failover after this time.",
-							"Zero: a pause lasts until somebody ends it.", &ha_guc_pause_limit_s, 8 * 3600, 0, INT_MAX,
-							PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
+							"Zero means that a pause lasts until you resume automatic failover.", &ha_guc_pause_limit_s,
+							8 * 3600, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
 	DefineCustomBoolVariable(
 		"pg_haops.auto_clone", "Clones this member automatically when it cannot rejoin in any other way.",
-		"The clone waits while another member is being copied. It is given up after five failures, "
-		"and is not repeated if it did not help.",
+		"The clone waits while another member is being copied. Cloning stops after five failures, and is not "
+		"repeated if it did not help.",
 		&ha_guc_auto_clone, false, PGC_SIGHUP, 0, NULL, NULL, NULL);
 }
 

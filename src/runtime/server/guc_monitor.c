@@ -15,6 +15,6 @@ ha_guc_monitor_define(void)
 	DefineCustomBoolVariable("pg_haops.monitor", "Enables sampling for views that need a history.", NULL,
 							 &ha_guc_monitor, true, PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.database", "Database in which alert rules are stored and evaluated.",
-							   "It needs the extension: CREATE EXTENSION pg_haops.", &ha_guc_database, "postgres",
+							   "Run CREATE EXTENSION pg_haops in that database.", &ha_guc_database, "postgres",
 							   PGC_SIGHUP, 0, NULL, NULL, NULL);
 }

@@ -89,7 +89,7 @@ ha_monitor_plan(const char *query, int count, Oid type)
 
 	while (kept[at].query != NULL && kept[at].query != query)
 		if (++at == PLANS_MAX)
-			elog(ERROR, "too many kept plans");
+			elog(ERROR, "too many cached plans");
 	if (kept[at].query == NULL)
 	{
 		kept[at].plan = SPI_prepare_cursor(query, count, types, CURSOR_OPT_GENERIC_PLAN);
@@ -123,7 +123,7 @@ run(const char *query, int count, const char *const *value, int32 limit_ms, bool
 	if ((keeps_plan ?
 			 SPI_execute_plan(ha_monitor_plan(query, count, TEXTOID), datum, NULL, false, 1) :
 			 SPI_execute_with_args(ha_embedded_expand(query), count, type, datum, NULL, false, 1)) != SPI_OK_SELECT)
-		elog(ERROR, "\"%s\" is no query", query);
+		elog(ERROR, "\"%s\" is not a query", query);
 	if (SPI_processed > 0)
 		text = SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1);
 	if (text != NULL)

@@ -88,7 +88,7 @@ ha_row_put(FunctionCallInfo fcinfo, HaRow *row)
 	if (row->count != result->setDesc->natts)
 	{
 		ha_catalog_require_supported();
-		elog(ERROR, "a row of %d columns for a result of %d", row->count, result->setDesc->natts);
+		elog(ERROR, "row has %d columns, but the result requires %d", row->count, result->setDesc->natts);
 	}
 	tuplestore_putvalues(result->setResult, result->setDesc, row->value, row->null);
 }

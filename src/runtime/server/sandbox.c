@@ -139,7 +139,7 @@ refuse_strangers(FmgrHookEventType event, FmgrInfo *info, Datum *arg)
 {
 	if (event == FHET_START && is_of_stranger(info->fn_oid))
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("a rule can't call %s, which belongs to neither its owner nor a superuser",
+				errmsg("a rule cannot call function %s, which is owned by neither the rule's owner nor a superuser",
 					   format_procedure_qualified(info->fn_oid)));
 	if (event == FHET_START && of_stranger && inside == NULL && is_named(info->fn_oid) &&
 		ha_reach_is_trusted(info->fn_oid))
@@ -217,7 +217,9 @@ refuse_strange_relation(Oid relation, bool has_policy)
 
 		if (code != NULL)
 			ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					errmsg("a rule can't use the %s %s, whose owner is neither the rule's nor a superuser", code,
+					errmsg("a rule cannot use the %s \"%s\", which is owned by neither the rule's owner nor a "
+						   "superuser",
+						   code,
 						   quote_qualified_identifier(get_namespace_name(get_rel_namespace(lfirst_oid(cell))),
 													  get_rel_name(lfirst_oid(cell)))));
 	}
@@ -240,7 +242,7 @@ refuse_mutable_checks(Oid domain)
 		(void) refuse_strange_code(check, NULL); /* it may make values of other domains */
 		if (contain_mutable_functions(check))
 			ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					errmsg("a rule can't make a value of the domain %s, whose check is not immutable",
+					errmsg("a rule cannot create a value of domain %s, whose check constraint is not immutable",
 						   format_type_be(domain)));
 	}
 }
@@ -368,12 +370,13 @@ refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void
 	/* A literal takes its type from a column, and is checked as its owner likes. */
 	if (access == OAT_FUNCTION_EXECUTE && analyzing && func_volatile(object) != PROVOLATILE_IMMUTABLE)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("a rule can't call %s in the check of a domain", format_procedure_qualified(object)));
+				errmsg("a rule cannot call function %s in the check constraint of a domain",
+					   format_procedure_qualified(object)));
 	if (access == OAT_FUNCTION_EXECUTE && of_stranger && !may_estimate_by(object))
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("a rule can't call %s while a table of another role is planned",
+				errmsg("a rule cannot call function %s while planning access to a table that another role owns",
 					   format_procedure_qualified(object)),
-				errhint("If the rule itself needs it, put the call into a subquery: (SELECT ...)."));
+				errhint("If the rule's own query calls the function, put the call into a subquery: (SELECT ...)."));
 	/*
 	 * The last line of defence. There are many ways to the check of a stranger's domain, but on none of them its
 	 * functions stand in a query that the planner is given. No plan with such a function is kept, or the planner would
@@ -381,14 +384,15 @@ refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void
 	 */
 	if (access == OAT_FUNCTION_EXECUTE && ha_reach_acts(object) && !is_named(object))
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("a rule can't call %s, unless it stands in its query, or in a view or function that it uses",
+				errmsg("a rule cannot call function %s unless the call appears in its query, or in a view or "
+					   "function that the query uses",
 					   format_procedure_qualified(object)));
 	if (access == OAT_FUNCTION_EXECUTE && object == F_CURSOR_TO_XML) /* a preview runs in somebody's session */
-		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("a rule can't read cursors"));
+		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("a rule cannot read cursors"));
 	/* Their numbers follow one another; the functions for locks of the transaction have others. */
 	if (access == OAT_FUNCTION_EXECUTE && object >= F_PG_ADVISORY_LOCK_INT8 && object <= F_PG_ADVISORY_UNLOCK_ALL)
 		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("a rule can't take or release advisory locks of the session"),
+				errmsg("a rule cannot acquire or release session-level advisory locks"),
 				errhint("Transaction-level locks are allowed: pg_advisory_xact_lock()."));
 	if (saved_object_access != NULL)
 		saved_object_access(access, class_id, object, sub_id, arg);

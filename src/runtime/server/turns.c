@@ -64,7 +64,7 @@ complain(const HaTurns *turns, const char *text)
 		ereport(WARNING,
 				(errmsg("pg_haops: %s in database \"%s\": %s", ha_event_brief(&event, HA_LANGUAGE_EN).text,
 						ha_guc_database, text),
-				 errhint("It is tried again every few seconds.")));
+				 errhint("The worker retries every few seconds.")));
 	}
 }
 

@@ -147,7 +147,7 @@ run_job(Oid database, bool update, bool install)
 	*job = (UpdateJob){.database = database,
 					   .update = update,
 					   .install = install,
-					   .error = "the background worker ended early"};
+					   .error = "the background worker exited unexpectedly"};
 	handle = ha_workers_start(HA_WORKER_UPGRADE, UInt32GetDatum(dsm_segment_handle(segment)));
 	if (handle == NULL)
 		ereport(ERROR, errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED), errmsg("no background worker is free"),

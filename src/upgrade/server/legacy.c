@@ -59,9 +59,11 @@ ha_legacy_renew_files(char *const *postmaster_arguments, char *config_directory)
 		(void) poll(NULL, 0, POLL_MS);
 	child.output[Min(child.output_bytes, sizeof(child.output) - 1)] = '\0';
 	if (ha_legacy_files_are_old(config_directory))
-		ereport(FATAL, errmsg("pg_haops: could not renew the files that pg_haops 1.0 has written"),
+		ereport(FATAL, errmsg("pg_haops: could not upgrade the files that pg_haops 1.0 wrote"),
 				errdetail("%s", pchomp(child.output)),
-				errhint("Fix that, run \"pg_haops upgrade --files --data %s\", and start the server again.", DataDir));
+				errhint("Fix the reported problem, run \"pg_haops upgrade --files --data %s\", and start the "
+						"server again.",
+						DataDir));
 	ereport(LOG, errmsg("pg_haops: %s", pchomp(child.output)));
 	ha_process_before_exec(true);
 	execv(my_exec_path, postmaster_arguments);

@@ -70,7 +70,7 @@ BEGIN
 	levels[own] := CASE WHEN coalesce(is_on, levels[own] IS NOT NULL)
 		THEN coalesce(new_threshold, levels[own], old.threshold) END;
 	IF new_threshold IS NOT NULL AND levels[own] IS NULL THEN
-		RAISE WARNING 'rule % is disabled, and does not keep the threshold %', old.name, new_threshold;
+		RAISE WARNING 'rule % is disabled, so the threshold % was not saved', old.name, new_threshold;
 	END IF;
 	IF coalesce(levels[1], levels[2]) IS NULL THEN
 		r.enabled := false;
@@ -160,7 +160,7 @@ BEGIN
 			WHERE n.name = ANY (names) AND n.successor NOT IN (SELECT o.name FROM old_rows o) ORDER BY 1);
 		IF names <> '{}' THEN
 			RAISE WARNING 'deprecated rule names were not changed: %', array_to_string(names, ', ')
-				USING HINT = 'If you mean them, update them in a statement of their own. To remove one, disable it.';
+				USING HINT = 'To change these rules, update them in a separate statement. To remove one, disable it.';
 		END IF;
 		RETURN NULL;
 	END IF;
@@ -246,7 +246,8 @@ BEGIN
 	RETURN NEW;
 END
 $$;
-COMMENT ON FUNCTION haops_internal.legacy_rule_yield() IS 'frees a name for an own rule: the second release allowed it';
+COMMENT ON FUNCTION haops_internal.legacy_rule_yield() IS
+'frees a deprecated name for a user''s rule, because the second 1.0 release allowed such rules';
 CREATE TRIGGER legacy_yield BEFORE INSERT ON haops.alert_rule
 FOR EACH ROW WHEN (NEW.name IN ('witness_down', 'archive_slow', 'blocks_many') AND NOT NEW.is_default)
 EXECUTE FUNCTION haops_internal.legacy_rule_yield();
@@ -282,5 +283,5 @@ CREATE VIEW haops_internal.timed_blocker AS
 COMMENT ON VIEW haops_internal.timed_blocker IS 'deprecated: blockers for which sessions wait';
 
 CREATE VIEW haops_internal.told_holder AS SELECT database, username FROM haops_internal.lock_alert WHERE value IS NULL;
-COMMENT ON VIEW haops_internal.told_holder IS 'deprecated: blockers for which nobody waits at present';
+COMMENT ON VIEW haops_internal.told_holder IS 'deprecated: blockers for which no session is waiting now';
 GRANT SELECT ON haops_internal.timed_blocker, haops_internal.told_holder TO pg_monitor;

@@ -151,7 +151,7 @@ call_sql(HaScriptFunction *function, FunctionCallInfo carrier, Output *output)
 		function->plan = prepare(function);
 	if (SPI_execute_plan_with_paramlist(function->plan, parameters, !function->is_volatile,
 										function->returns_set ? 0 : 1) != SPI_OK_SELECT)
-		elog(ERROR, "the body of %s is no query", function->name);
+		elog(ERROR, "the body of %s is not a query", function->name);
 	for (uint64 i = 0; i < SPI_processed; i++)
 	{
 		Form_pg_attribute first = TupleDescAttr(function->columns, 0);
