@@ -100,7 +100,7 @@ ha_backup_note_discarded(const HaRepository *repository, const HaBackup *backup,
 	HaPath path = ha_repository_path(repository, "notes/%s.discarded", backup->id);
 
 	return ha_files_write(path.text, "", 0, 0600) ||
-		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
 }
 
 static json_t *
@@ -185,7 +185,7 @@ read_backup(const HaCatalog *catalog, HaBackup *backup)
 	if (!ha_backup_read(repository, backup->id, backup, &fault))
 		judge(backup, HA_BACKUP_DAMAGED, fault.text);
 	else if (!ha_backup_is_on(repository, backup->id, backup, &catalog->wal))
-		judge(backup, HA_BACKUP_BEHIND_FORK, "it ends in WAL that a failover has discarded");
+		judge(backup, HA_BACKUP_BEHIND_FORK, "the backup ends in WAL that a failover discarded");
 }
 
 /* ---- All of them ---- */
@@ -242,7 +242,7 @@ add_stanza(HaCatalog *catalog, HaFault *fault)
 		HaBackup *backup = append(catalog, ha_json_text(entry, "label"));
 
 		if (backup == NULL)
-			return ha_fault(fault, NULL, "there is no memory");
+			return ha_fault(fault, NULL, "out of memory");
 		read_note(catalog->repository, backup);
 		backup->has_damaged_files = backup->state == HA_BACKUP_DAMAGED;
 		ha_pgbackrest_read_backup(entry, backup);
@@ -250,10 +250,10 @@ add_stanza(HaCatalog *catalog, HaFault *fault)
 		if (backup->end_lsn == 0)
 			catalog->count--; /* taken offline, or by a release that notes no positions */
 		else if (backup->end_lsn > ha_windows_end_of(catalog->wal.line, backup->tli))
-			judge(backup, HA_BACKUP_BEHIND_FORK, "it ends in WAL that a failover has discarded");
+			judge(backup, HA_BACKUP_BEHIND_FORK, "the backup ends in WAL that a failover discarded");
 		else if (backup->end_lsn <= catalog->wal.received &&
 				 ha_windows_reach(&catalog->wal.files, catalog->wal.line, backup->start_lsn) < backup->end_lsn)
-			judge(backup, HA_BACKUP_DAMAGED, "the archive lacks WAL from the time of the backup");
+			judge(backup, HA_BACKUP_DAMAGED, "WAL written during the backup is missing from the archive");
 		else if (backup->state != HA_BACKUP_DAMAGED)
 			judge(backup, HA_BACKUP_GOOD, "");
 	}
@@ -291,7 +291,7 @@ add_folder(HaCatalog *catalog, const char *folder, const char *ending, HaFault *
 	}
 	if (count >= 0)
 		free(names);
-	return ok || ha_fault(fault, NULL, "\"%s\" can't be read: %s", path.text, strerror(errno));
+	return ok || ha_fault(fault, NULL, "could not read \"%s\": %s", path.text, strerror(errno));
 }
 
 static int
@@ -318,7 +318,7 @@ find_parent(HaCatalog *catalog, int index)
 	if (!ha_backup_is_usable(backup))
 		return;
 	if (backup->parent < 0)
-		judge(backup, HA_BACKUP_DAMAGED, "the backup on which it builds is gone");
+		judge(backup, HA_BACKUP_DAMAGED, "the parent backup is missing");
 	else if (!ha_backup_is_usable(&catalog->backup[backup->parent]))
 		judge(backup, HA_BACKUP_DAMAGED, "the backup on which it builds is damaged");
 }
@@ -374,9 +374,11 @@ check_line(const HaCatalog *catalog, const HaBackup *backup, HaFault *fault)
 		ha_files_exists(ha_repository_path(repository, "notes/%s.discarded", backup->id).text) ||
 		!ha_wal_folder_read_line(folder.text, backup->tli, &own) || own.count <= catalog->wal.line->count ||
 		!ha_windows_descends(&own, catalog->wal.line) ||
-		ha_fault_lasting(fault, "if its WAL is lost, copy that history file there from the backup's pg_wal",
-						 "\"%s\" lacks timeline %u and %08X.history, on which backup %s lies", catalog->wal.path.text,
-						 (unsigned) backup->tli, (unsigned) backup->tli, backup->id);
+		ha_fault_lasting(fault,
+						 "if the WAL of that timeline is lost, copy the history file from the backup's "
+						 "pg_wal into this directory",
+						 "directory \"%s\" lacks timeline %u and file %08X.history, which backup %s requires",
+						 catalog->wal.path.text, (unsigned) backup->tli, (unsigned) backup->tli, backup->id);
 }
 
 bool
@@ -446,7 +448,7 @@ ha_catalog_backups(const HaCatalog *catalog)
 		if (backup->state == HA_BACKUP_GOOD && backup->proven_us != 0)
 			ha_json_set_text(row, "state", "proven");
 		if (backup->state == HA_BACKUP_GOOD && backup->bad_pages[0] != '\0')
-			ha_json_set_text(row, "reason", ha_path("it has damaged pages: %s", backup->bad_pages).text);
+			ha_json_set_text(row, "reason", ha_path("the backup has damaged pages: %s", backup->bad_pages).text);
 		ha_json_set_text(row, "parent", backup->parent >= 0 ? catalog->backup[backup->parent].id : "");
 		json_object_set_new(row, "timeline", backup->tli != 0 ? json_integer(backup->tli) : json_null());
 		ha_json_set_lsn(row, "start_lsn", backup->start_lsn);

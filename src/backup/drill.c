@@ -104,7 +104,7 @@ restore_and_ask(const HaDrill *drill, HaPlan *plan, const HaTarget *target, int6
 						 .limit_us = phase_limit_us(plan->catalog)};
 	HaUs began_us;
 	bool ok = (remove_folder(drill) && ha_files_make_directory(restore.data.text, 0700)) ||
-		ha_fault(fault, NULL, "\"%s\" can't be written: %s", folder.text, strerror(errno));
+		ha_fault(fault, NULL, "could not write \"%s\": %s", folder.text, strerror(errno));
 
 	if (plan->tablespace_count > 0 && plan->backup == ha_catalog_newest(plan->catalog, false))
 		json_object_set_new(note, "needs_backup", json_true());
@@ -204,6 +204,17 @@ write_verdict(const HaDrill *drill, json_t *note, int64_t started_us, HaUs began
 		ha_repository_say(drill->repository, "%s", fault.text);
 }
 
+/* The lock is on the directory notes, so it also fails if that cannot be opened. Returns false. */
+static bool
+explain_lock(const HaDrill *drill, HaFault *fault)
+{
+	HaPath notes = ha_repository_path(drill->repository, "notes");
+
+	if (access(notes.text, R_OK) != 0)
+		return ha_fault(fault, NULL, "could not read \"%s\": %s", notes.text, strerror(errno));
+	return ha_fault(fault, NULL, "another restore drill is in progress");
+}
+
 json_t *
 ha_drill_run(const HaDrill *drill)
 {
@@ -218,10 +229,10 @@ ha_drill_run(const HaDrill *drill)
 	bool passed;
 
 	ha_json_set_time(note, "started", started_us);
-	passed = (alone >= 0 || ha_fault(&fault, NULL, "another drill runs")) &&
-		ha_catalog_open(&catalog, drill->repository, &fault) && try_target(drill, &catalog, note, &fault);
+	passed = (alone >= 0 || explain_lock(drill, &fault)) && ha_catalog_open(&catalog, drill->repository, &fault) &&
+		try_target(drill, &catalog, note, &fault);
 	if (!passed && aside_changed_ns(drill->repository) != aside_ns)
-		ha_fault(&fault, NULL, "a failover has discarded WAL during the drill");
+		ha_fault(&fault, NULL, "a failover discarded WAL during the drill");
 	ha_json_set_text(note, "verdict", passed ? "passed" : fault.lasting ? "failed" : "not_tried");
 	ha_json_set_text(note, "reason", passed ? "" : fault.text);
 	write_verdict(drill, note, started_us, began_us);

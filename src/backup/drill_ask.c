@@ -23,6 +23,11 @@
 #define CANARY_LINE_BYTES 43
 #define CANARY_LINES 65536 /* one a minute, in a ring */
 
+/* These errors of the script `indexes` are separate strings, because translation_backup.c has them as keys. */
+#define SEQUENCE_WITHOUT_FILE "sequence %s of database %s has no file"
+#define INDEX_WITHOUT_FILE "index %s of database %s has no file"
+#define INDEX_ERROR "index %s of database %s: %s"
+
 /* ---- The canary ---- */
 
 void
@@ -78,14 +83,19 @@ ask_canary(HaRestore *restore, const HaTarget *target, int64_t noted_us, HaFault
 
 	json_decref(cluster);
 	if (answer == NULL)
-		return noted_us == 0 || ha_fault_prefix(fault, "the canary can't be read: ");
+		return noted_us == 0 ||
+			ha_fault_prefix(fault, "%s: ", "could not read the backup server's status commit from the restored data");
 	ha_moment_parse(answer, &found_us, &ignored);
 	free(answer);
 	if (target->kind == HA_TARGET_TIME && found_us > target->wall_us)
-		return ha_fault_lasting(fault, NULL, "the canary of %s is there, which is after the target",
+		return ha_fault_lasting(fault, NULL,
+								"the restored data contains the backup server's status commit of %s, which is "
+								"after the target",
 								ha_moment_exact(found_us).text);
 	return found_us >= noted_us - CANARY_AGE_MAX_US ||
-		ha_fault_lasting(fault, NULL, "the canary of %s is missing: the newest WAL is not in the repository",
+		ha_fault_lasting(fault, NULL,
+						 "the restored data lacks the backup server's status commit of %s: the newest WAL "
+						 "is not in the repository",
 						 ha_moment_text(noted_us).text);
 }
 
@@ -118,17 +128,17 @@ static const char indexes[] =
 	" current_setting('server_version_num')::int >= 170000 THEN ', true' ELSE '' END;"
 	" BEGIN FOR id IN SELECT oid FROM pg_class WHERE relkind = 'S' AND relpersistence = 'p' AND"
 	" pg_relation_size(oid) = 0"
-	" LOOP RAISE 'sequence % of database % has no file', id, current_database(); END LOOP;"
+	" LOOP RAISE '%', format('" SEQUENCE_WITHOUT_FILE "', id, current_database()); END LOOP;"
 	" FOREACH id IN ARRAY ARRAY(SELECT c.oid FROM pg_class c JOIN pg_index x ON x.indexrelid = c.oid"
 	" WHERE c.relkind = 'i' AND c.relpersistence <> 't' AND x.indisready AND x.indisvalid AND x.indislive) LOOP"
 	" IF pg_relation_size(id) = 0 AND (SELECT relam < 16384 FROM pg_class WHERE oid = id) THEN"
-	" RAISE 'index % of database % has no file', id, current_database(); END IF;"
+	" RAISE '%', format('" INDEX_WITHOUT_FILE "', id, current_database()); END IF;"
 	" CONTINUE WHEN (SELECT a.amname <> 'btree' FROM pg_class c JOIN pg_am a ON a.oid = c.relam WHERE c.oid = id);"
 	" sound := false; BEGIN EXECUTE 'SELECT bt_index_check($1, true' || more || ')' USING id;"
 	" sound := true; RAISE 'back'; EXCEPTION WHEN OTHERS THEN CONTINUE WHEN sound;"
 	" IF (SELECT indexprs IS NULL AND indpred IS NULL FROM pg_index WHERE indexrelid = id)"
 	" OR SQLSTATE NOT IN ('42883', '42P01', '42704', '3F000') THEN"
-	" RAISE 'index % of database %: %', id, current_database(), SQLERRM; END IF;"
+	" RAISE '%', format('" INDEX_ERROR "', id, current_database(), SQLERRM); END IF;"
 	" PERFORM bt_index_check(id, false); skipped := left(skipped || ' ' || id::text, 500); END; END LOOP;"
 	" PERFORM set_config('drill.skipped', skipped, false); END $$;\n"
 	"SELECT current_setting('drill.skipped')";
@@ -151,8 +161,8 @@ ask_indexes(HaRestore *restore, const char *database, const char *formats, HaFau
 	bool ok = skipped != NULL || ha_fault_prefix(fault, "amcheck: ");
 
 	if (ok && skipped[0] != '\0')
-		ha_repository_say(restore->plan->catalog->repository, "not compared with its table, in %s:%s", database,
-						  skipped);
+		ha_repository_say(restore->plan->catalog->repository,
+						  "indexes in database %s that could not be compared with their tables:%s", database, skipped);
 	free(skipped);
 	return ok;
 }
@@ -178,7 +188,9 @@ ask_amcheck(HaRestore *restore, HaFault *fault)
 	char *all = NULL;
 	bool ok = installed != NULL &&
 		(installed[0] == 't' ||
-		 ha_fault(fault, NULL, "PostgreSQL's extension amcheck or pageinspect is not installed on this machine")) &&
+		 ha_fault(fault, NULL,
+				  "PostgreSQL extension amcheck or pageinspect is not installed on the host that runs "
+				  "the drill")) &&
 		(all = ha_restore_list_databases(restore, fault)) != NULL;
 
 	for (const char *database = all; ok && database[0] != '\0'; database += strlen(database) + 1)
@@ -206,15 +218,17 @@ ask_file(HaRestore *restore, const char *name, HaFault *fault)
 	if (utf16)
 		ha_fault(fault, NULL, "questions/%s is in UTF-16: save it as UTF-8", name);
 	if (script == NULL)
-		ha_fault(fault, NULL, "questions/%s can't be read: %s", name, strerror(errno));
+		ha_fault(fault, NULL, "could not read \"questions/%s\": %s", name, strerror(errno));
 	while (ok && (line = strsep(&rest, "\n")) != NULL)
-		ok = strcmp(line, "t") == 0 || ha_fault_lasting(fault, NULL, "the answer is \"%.60s\"", line);
+		ok = strcmp(line, "t") == 0 ||
+			ha_fault_lasting(fault, NULL, "the check returned \"%.60s\" instead of \"t\"", line);
 	free(script);
 	free(answer);
 	if (ok || !fault->lasting)
 		return ok;
 	ha_repository_say(repository, "questions/%s: %s", name, fault->text);
-	return ha_fault_lasting(fault, NULL, "the answer to questions/%s is not true: see the backup server's log", name);
+	return ha_fault_lasting(fault, NULL,
+							"drill check \"questions/%s\" did not return true; see the backup server's log", name);
 }
 
 /* Any role may give itself settings, so an owner's code could choose the next question's answer. */
@@ -226,7 +240,7 @@ is_reader_unchanged(HaRestore *restore, const char *name, HaFault *fault)
 	char *answer = ha_restore_ask(restore, &question, fault);
 	bool ok = answer != NULL &&
 		(strcmp(answer, "0") == 0 ||
-		 ha_fault_lasting(fault, NULL, "code that questions/%s has run has changed the settings of its role", name));
+		 ha_fault_lasting(fault, NULL, "drill check \"questions/%s\" changed the settings of its role", name));
 
 	free(answer);
 	return ok;
@@ -239,7 +253,7 @@ ask_files(HaRestore *restore, HaFault *fault)
 	struct dirent **names;
 	int count = scandir(folder.text, &names, NULL, alphasort);
 	bool ok = count >= 0 || (errno == ENOENT && lstat(folder.text, &(struct stat){0}) != 0) ||
-		ha_fault(fault, NULL, "\"%s\" can't be read: %s", folder.text, strerror(errno));
+		ha_fault(fault, NULL, "could not read \"%s\": %s", folder.text, strerror(errno));
 
 	for (int i = 0; i < count; i++)
 	{

@@ -7,6 +7,10 @@
 
 #include "common/clock.h"
 
+/* These errors of the script are separate strings, because translation_backup.c has them as keys. */
+#define PAGE_ZEROED "table %s of database %s has lost rows: page %s of %s is zeroed"
+#define PAGE_MISSING "table %s of database %s has lost rows: page %s of %s is missing"
+
 /*
  * A page is zeroed if its pd_upper is. The visibility map has two bits for each. The first item of a leaf that has a
  * right sibling is its high key, which may name a row that is long gone. Prints the tables without a complete B-tree.
@@ -37,9 +41,9 @@ static const char script[] =
 	"   LATERAL (SELECT (r.row::text::point)[0]::bigint AS b) page"
 	"   WHERE b >= t.pages OR b IN (SELECT unnest(zeroed)) LIMIT 1;"
 	" ELSIF t.users THEN unindexed := unindexed || t.name; END IF;"
-	" IF lost IS NOT NULL THEN RAISE 'table % of database % has lost rows: page % of % is %', t.name,"
-	"  current_database(), lost, pg_relation_filepath(t.oid),"
-	"  CASE WHEN lost < t.pages THEN 'zeroed' ELSE 'missing' END; END IF;"
+	" IF lost IS NOT NULL THEN RAISE '%',"
+	"  format(CASE WHEN lost < t.pages THEN '" PAGE_ZEROED "' ELSE '" PAGE_MISSING "' END,"
+	"  t.name, current_database(), lost, pg_relation_filepath(t.oid)); END IF;"
 	" END LOOP;"
 	" PERFORM set_config('drill.unindexed',"
 	"  cardinality(unindexed) || ' ' || left(array_to_string(unindexed, ' '), 500), false); END $$;\n"
@@ -61,8 +65,9 @@ ha_drill_check_heap(HaRestore *restore, const char *database, HaFault *fault)
 	restore->unindexed += count;
 	if (count > 0)
 		ha_repository_say(restore->plan->catalog->repository,
-						  "without a B-tree index, only vacuumed pages are checked for loss, in %s:%s", database,
-						  names);
+						  "tables in database %s without a B-tree index, in which only vacuumed pages are checked "
+						  "for loss:%s",
+						  database, names);
 	free(answer);
 	return true;
 }

@@ -10,7 +10,7 @@
 #include "common/moment.h"
 #include "backup/pure/retention.h"
 
-#define SEE_WINDOWS "pg_haops backups shows what can be restored"
+#define SEE_WINDOWS "run pg_haops backups to see what can be restored"
 #define DISORDER_US (2 * HA_SECOND_US) /* a commit reads the clock before it writes its record */
 
 typedef struct Walk
@@ -128,7 +128,8 @@ walk_from(Walk *walk, const HaBackup *backup, HaFault *fault)
 	ha_catalog_note_damage(catalog->repository, scan.segment);
 	plan->expected_lsn = plan->expected_lsn > backup->end_lsn ? plan->expected_lsn : backup->end_lsn;
 	snprintf(fault->hint, sizeof(fault->hint),
-			 "--to " HA_LSN_FORMAT " restores what comes before, with the commits up to %s; " SEE_WINDOWS,
+			 "use --to " HA_LSN_FORMAT
+			 " to restore the data before the damage, with the commits up to %s; " SEE_WINDOWS,
 			 HA_LSN_ARGS(plan->expected_lsn),
 			 ha_moment_text(plan->commit_us != 0 ? plan->commit_us : backup->ended_us).text);
 	return end;
@@ -172,11 +173,11 @@ is_unambiguous(const HaPlan *plan, const HaTarget *target, HaFault *fault)
 	ha_scan_run(&scan, ahead.from - ahead.from % catalog->repository->segment_bytes, &ignored);
 	if (!ahead.set_back)
 		return true;
-	ha_fault(fault, NULL, "the leader's clock was set back from %s, so that time is ambiguous",
+	ha_fault(fault, NULL, "the target time is ambiguous, because the leader's clock was set back from %s",
 			 ha_moment_text(ahead.highest_us).text);
 	snprintf(fault->hint, sizeof(fault->hint),
-			 "--to " HA_LSN_FORMAT " has all commits that bear an earlier time; --to " HA_LSN_FORMAT
-			 " has none that bears a later one",
+			 "use --to " HA_LSN_FORMAT " to include all commits dated before the target, or --to " HA_LSN_FORMAT
+			 " to exclude all commits dated after it",
 			 HA_LSN_ARGS(ahead.last), HA_LSN_ARGS(plan->expected_lsn));
 	return false;
 }
@@ -209,11 +210,13 @@ refuse(const HaCatalog *catalog, const HaTarget *target, HaFault *fault)
 		const HaBackup *oldest = &catalog->backup[i];
 
 		if (ha_backup_is_usable(oldest) && target->kind == HA_TARGET_NAME)
-			return ha_fault(fault, "--to takes latest, a time as 2026-12-24 18:30:00+08, a position, or a name",
+			return ha_fault(fault,
+							"for --to, specify latest, a time such as 2026-12-24 18:30:00+08, an LSN, or "
+							"the name of a restore point or backup",
 							"there is no restore point \"%.64s\", and no usable backup of that name", target->text);
 		if (ha_backup_is_usable(oldest))
-			return ha_fault(fault, SEE_WINDOWS, "%.64s is before the end of the oldest backup: %s, " HA_LSN_FORMAT,
-							target->text, ha_moment_exact(oldest->ended_us).text, HA_LSN_ARGS(oldest->end_lsn));
+			return ha_fault(fault, SEE_WINDOWS, "%.64s is before the end of the oldest backup: %s, %X/%X", target->text,
+							ha_moment_exact(oldest->ended_us).text, HA_LSN_ARGS(oldest->end_lsn));
 	}
 	return ha_fault(fault, SEE_WINDOWS, "there is no usable backup");
 }
@@ -255,20 +258,21 @@ ha_plan_make(HaPlan *plan, const HaCatalog *catalog, const HaTarget *target, HaF
 			ha_repository_say(catalog->repository, "%s", fault->text);
 		holed |= end == HA_WAL_DAMAGED;
 		if (holed && walk.named != 0)
-			return ha_fault(fault, "give that position to --to, if this is the one that you mean",
-							"a restore point of that name ends at " HA_LSN_FORMAT
-							", but WAL is missing after it, with a newer one perhaps",
+			return ha_fault(fault, "if this is the restore point that you want, specify its LSN with --to",
+							"a restore point with this name ends at %X/%X, but later WAL is missing and may "
+							"contain a newer restore point with the same name",
 							HA_LSN_ARGS(walk.named));
 		if (walk.target.kind == HA_TARGET_NAME && walk.named != 0)
 		{
 			if (walk.times > 1)
-				ha_repository_say(catalog->repository, "several restore points have that name: this is the newest one");
+				ha_repository_say(catalog->repository, "several restore points have this name; using the newest");
 			walk.target = (HaTarget){HA_TARGET_LSN, target->text, 0, walk.named};
 			if (walk_from(&walk, backup, fault) == HA_WAL_DAMAGED)
 				return false;
 		}
 		if (walk.target.kind == HA_TARGET_LSN && !walk.reached)
-			return ha_fault(fault, "--to latest restores all of it", "the WAL in the repository ends at " HA_LSN_FORMAT,
+			return ha_fault(fault, "use --to latest to restore up to the end of the WAL",
+							"the target is beyond the WAL in the repository, which ends at %X/%X",
 							HA_LSN_ARGS(plan->expected_lsn));
 		plan->past_end = walk.target.kind == HA_TARGET_TIME && !walk.reached;
 

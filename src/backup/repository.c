@@ -27,7 +27,7 @@
 
 /* pg_receivewal may give the partial file its name between the tries. */
 static const char restore_wal[] = "#!/bin/sh\n"
-								  "# For a restore by hand: restore_command = 'sh THIS_FILE %f %p'\n"
+								  "# For a manual restore: restore_command = 'sh THIS_FILE %f %p'\n"
 								  "wal=$(dirname \"$0\")/wal\n"
 								  "cp \"$wal/$1\" \"$2\" 2>/dev/null || cp \"$wal/$1.partial\" \"$2\" 2>/dev/null ||\n"
 								  "\tcp \"$wal/$1\" \"$2\" 2>/dev/null\n";
@@ -79,9 +79,11 @@ read_cluster(HaRepository *repository, HaFault *fault)
 	repository->stanza.repo = (int) json_integer_value(json_object_get(file, "pgbackrest_repo"));
 	json_decref(file);
 	if (access(path.text, R_OK) != 0)
-		return ha_fault(fault, "name the directory of a backup server, as its user; a new one must be empty",
-						"\"%s\" is no repository of backups: its file cluster: %s", repository->directory,
-						strerror(errno));
+		return ha_fault(fault,
+						"specify a backup server's directory, and run the command as its owner; a new "
+						"repository must be an empty directory",
+						"\"%s\" is not a backup repository: could not read its file \"cluster\": %s",
+						repository->directory, strerror(errno));
 	if (!ha_format_check("backup repository", repository->directory, format, HA_FORMAT_REPOSITORY, fault))
 		return false;
 	if (repository->system_id == 0 || bytes < 1 << 20 || bytes > 1 << 30 || (bytes & (bytes - 1)) != 0)
@@ -113,7 +115,7 @@ ha_repository_open(HaRepository *repository, const char *directory, bool may_be_
 	if (may_be_new && !ha_files_exists(directory) && !ha_private_claim(directory, fault))
 		return false;
 	if (realpath(directory, real) == NULL)
-		return ha_fault(fault, NULL, "\"%s\" can't be opened: %s", directory, strerror(errno));
+		return ha_fault(fault, NULL, "could not open directory \"%s\": %s", directory, strerror(errno));
 	if (snprintf(repository->directory, sizeof(repository->directory), "%s", real) >= (int) sizeof(real) / 2)
 		return ha_fault(fault, NULL, "the path \"%.100s...\" is too long", real);
 	return may_be_new && is_new(repository) ? ha_private_claim(real, fault) : read_cluster(repository, fault);
@@ -166,7 +168,7 @@ ha_repository_begin(const HaRepository *repository, HaFault *fault)
 	ok = ok &&
 		(ha_files_exists(path.text) || ha_repository_has_stanza(repository) ||
 		 ha_files_write(path.text, restore_wal, strlen(restore_wal), 0700));
-	return ok || ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+	return ok || ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
 }
 
 bool
@@ -175,14 +177,15 @@ ha_repository_find_programs(HaRepository *repository, const char *wanted, HaFaul
 	int major;
 
 	if (geteuid() == 0)
-		return ha_fault(fault, "run it as the user who owns the backups", "root can't run PostgreSQL's programs");
+		return ha_fault(fault, "run the command as the user who owns the backups",
+						"cannot run PostgreSQL programs as root");
 	if (!ha_pgdata_find_programs(wanted, repository->programs, fault) ||
 		!ha_pgdata_programs_major(repository->programs, &major, fault))
 		return false;
 	return major == repository->major ||
 		ha_fault(fault, "specify the matching PostgreSQL programs with --programs",
-				 "the programs in \"%s\" are of PostgreSQL %d, the cluster is of %d", repository->programs, major,
-				 repository->major);
+				 "the programs in \"%s\" are from PostgreSQL %d, but the cluster uses PostgreSQL %d",
+				 repository->programs, major, repository->major);
 }
 
 int
@@ -241,7 +244,7 @@ ha_repository_write_note(const HaRepository *repository, const char *name, json_
 	bool ok = text != NULL && ha_files_write(path.text, text, strlen(text), 0600);
 
 	if (!ok)
-		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
 	free(text);
 	return ok;
 }

@@ -24,7 +24,7 @@
 static bool
 cant_write(const char *path, HaFault *fault)
 {
-	return ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+	return ha_fault(fault, NULL, "could not write \"%s\": %s", path, strerror(errno));
 }
 
 /* ---- Copying ---- */
@@ -113,7 +113,7 @@ copy_and_verify(HaRestore *restore, HaFault *fault)
 		copied = ha_restore_await(restore, &copy, began_us, &why) && ha_task_succeeded(&copy, &why);
 	ha_task_stop(&copy, SIGTERM, TURN_US);
 	restore->copy_us = ha_clock_now().mono_us - began_us;
-	return ok && (copied || ha_fault(fault, NULL, "the backup can't be copied: %s", why.text));
+	return ok && (copied || ha_fault(fault, NULL, "could not copy the backup: %s", why.text));
 }
 
 /* ---- Making it ready for recovery ---- */
@@ -137,7 +137,7 @@ move_tablespaces(const HaRestore *restore, HaFault *fault)
 
 		/* The restored server would write into the backup. */
 		if (ok && lstat(from.text, &about) == 0 && S_ISLNK(about.st_mode))
-			ok = ha_fault(fault, "put the folder itself there, or mount it",
+			ok = ha_fault(fault, "replace the link with the directory itself, or mount the directory in its place",
 						  "the tablespace %s of the backup is a symbolic link", names[i]->d_name);
 		if (ok && names[i]->d_name[0] != '.')
 		{
@@ -165,7 +165,7 @@ lay_out_wal(const HaRestore *restore, const char *work, HaFault *fault)
 	HaScan scan = ha_plan_scan(plan);
 	HaLsn first = scan.own != NULL ? scan.own_end : plan->backup->start_lsn;
 	uint8_t *bytes = malloc(size);
-	bool ok = bytes != NULL || ha_fault(fault, NULL, "there is no memory");
+	bool ok = bytes != NULL || ha_fault(fault, NULL, "out of memory");
 
 	for (HaLsn start = first - first % size; ok && start < plan->expected_lsn; start += size)
 	{
@@ -265,8 +265,8 @@ check_new_tablespaces(const HaRestore *restore, HaFault *fault)
 	const HaPlan *plan = restore->plan;
 
 	if (plan->tablespace_count > HA_PLAN_TABLESPACES_MAX)
-		return ha_fault(fault, "choose a target before that, or after the next backup",
-						"more than %d tablespaces are created between the backup and the target",
+		return ha_fault(fault, "choose an earlier target, or a target after the next backup",
+						"more than %d tablespaces were created between the backup and the target",
 						HA_PLAN_TABLESPACES_MAX);
 	for (int i = 0; i < plan->tablespace_count; i++)
 	{
@@ -277,9 +277,11 @@ check_new_tablespaces(const HaRestore *restore, HaFault *fault)
 			named = named || strcmp(*given, location) == 0;
 		if (!named || !ha_files_is_directory(location) || !ha_files_is_empty(location) || access(location, W_OK) != 0)
 			return ha_fault(fault,
-							"create that directory, empty and owned by you, and name it with --location; or choose "
-							"a target after the next backup",
-							"a tablespace in \"%.300s\" is created between the backup and the target", location);
+							"create that directory, empty and owned by you, and specify it with --location; or "
+							"choose a target after the next backup",
+							"WAL replay must create a tablespace in \"%.300s\", which requires --location and an "
+							"empty, writable directory",
+							location);
 	}
 	return true;
 }
@@ -305,7 +307,9 @@ check_links(const HaRestore *restore, HaFault *fault)
 {
 	data_length = strlen(restore->data.text);
 	return nftw(restore->data.text, is_planted_link, 16, FTW_PHYS) == 0 ||
-		ha_fault_lasting(fault, NULL, "the recovery has left a symbolic link where PostgreSQL has none");
+		ha_fault_lasting(fault, NULL,
+						 "recovery left an unexpected symbolic link or an unreadable directory in the data "
+						 "directory");
 }
 
 /* ---- Comparing ---- */
@@ -324,14 +328,12 @@ compare(HaRestore *restore, HaFault *fault)
 		return false;
 	if (control.state != HA_CONTROL_SHUT_DOWN ||
 		!ha_wal_folder_read_line(ha_path("%s/pg_wal", restore->data.text).text, control.tli, &line))
-		return ha_fault(fault, NULL, "the restored server has not stopped cleanly");
+		return ha_fault(fault, NULL, "the restored server did not shut down cleanly");
 	restore->reached_lsn = line.begin[line.count - 1];
 	if (restore->reached_lsn == plan->expected_lsn)
 		return true;
 	file = (HaWalFile){restore->reached_lsn, ha_windows_tli_at(wal->line, restore->reached_lsn), false, 0};
-	return ha_fault_lasting(fault, NULL,
-							"recovery ended at " HA_LSN_FORMAT ", expected " HA_LSN_FORMAT
-							": \"%s\" is damaged or missing",
+	return ha_fault_lasting(fault, NULL, "recovery ended at %X/%X, expected %X/%X: \"%s\" is damaged or missing",
 							HA_LSN_ARGS(restore->reached_lsn), HA_LSN_ARGS(plan->expected_lsn),
 							ha_wal_folder_path(wal, file).text);
 }
@@ -347,8 +349,8 @@ ha_restore_run(HaRestore *restore, HaFault *fault)
 
 	restore->confined = ha_cell_possible();
 	if (space < needed && errno != ENOTSUP)
-		return ha_fault(fault, NULL, "%s are needed in \"%s\", and %s are free", ha_moment_size(needed).text,
-						restore->data.text, ha_moment_size(space).text);
+		return ha_fault(fault, NULL, "not enough disk space in \"%s\": %s required, %s free", restore->data.text,
+						ha_moment_size(needed).text, ha_moment_size(space).text);
 	return check_new_tablespaces(restore, fault) &&
 		(fetches ? ha_pgbackrest_restore : copy_and_verify)(restore, fault) && prepare(restore, fault) &&
 		ha_restore_recover(restore, fault) && check_links(restore, fault) && compare(restore, fault);

@@ -19,7 +19,7 @@ append(const HaRestore *restore, const char *file_name, const char *name, const 
 	FILE *file = ha_conffile_add(line, sizeof(line), name, value) ? fopen(path.text, "ae") : NULL;
 
 	return (file != NULL && (fputs(line, file) < 0) + (fclose(file) != 0) == 0) ||
-		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
 }
 
 /* A member whose configuration lies elsewhere, as on Debian, has none in its backups. */
@@ -32,12 +32,16 @@ write_missing(const HaRestore *restore, HaFault *fault)
 	bool has_hba = ha_files_exists(ha_path("%s/pg_hba.conf", data).text);
 
 	if (!has_conf)
-		ha_repository_say(repository, "the backup has no postgresql.conf: the server has PostgreSQL's defaults");
+		ha_repository_say(repository,
+						  "the backup has no postgresql.conf, so the restored server uses PostgreSQL's "
+						  "default settings");
 	if (!has_hba)
-		ha_repository_say(repository, "the backup has no pg_hba.conf: no client gets in over TCP before you add yours");
+		ha_repository_say(repository,
+						  "the backup has no pg_hba.conf, so the restored server rejects TCP connections "
+						  "until you add rules");
 	if ((!has_hba && !ha_files_write_line(data, "pg_hba.conf", "local all all peer")) ||
 		(!ha_files_exists(ha_path("%s/pg_ident.conf", data).text) && !ha_files_write_line(data, "pg_ident.conf", "")))
-		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", data, strerror(errno));
+		return ha_fault(fault, NULL, "could not write \"%s\": %s", data, strerror(errno));
 	return has_conf ||
 		(append(restore, "postgresql.conf", "max_prepared_transactions", ha_path("%u", restore->max_prepared).text,
 				fault) &&
@@ -53,11 +57,11 @@ write_cluster_settings(const HaRestore *restore, HaFault *fault)
 
 	ha_repository_say(
 		plan->catalog->repository,
-		"settings of pg_haops config are as at the target; changes by ALTER SYSTEM, or in postgresql.conf and "
-		"pg_hba.conf, after %s are not restored",
+		"settings made with pg_haops config are restored as of the target; changes made after %s with ALTER "
+		"SYSTEM, or in postgresql.conf or pg_hba.conf, are not restored",
 		ha_moment_text(plan->backup->started_us != 0 ? plan->backup->started_us : plan->backup->ended_us).text);
 	return plan->settings == NULL || ha_files_write(path.text, plan->settings, strlen(plan->settings), 0600) ||
-		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
 }
 
 /* With data_directory, whoever starts the copy would start the original. An included file may set these, too. */
@@ -77,7 +81,8 @@ keep_places_here(const HaRestore *restore, HaFault *fault)
 		HaFault why;
 
 		if (!ha_pgdata_setting(repository->programs, restore->data.text, names[i], value, &why) && i == 0)
-			ha_repository_say(repository, "its configuration needs your care: %s", why.text);
+			ha_repository_say(repository, "check the configuration of the restored server, which could not be read: %s",
+							  why.text);
 		if (strcmp(value, wanted.text) != 0)
 			ok = append(restore, "postgresql.conf", names[i], wanted.text, fault);
 	}
@@ -95,7 +100,7 @@ ha_restore_finish(HaRestore *restore, HaFault *fault)
 
 	if ((rename(ha_path("%s/" HA_RESTORE_AUTO_CONF, work.text).text, conf.text) != 0 && errno != ENOENT) ||
 		!ha_files_remove_tree(work.text))
-		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", conf.text, strerror(errno));
+		return ha_fault(fault, NULL, "could not write \"%s\": %s", conf.text, strerror(errno));
 	return ha_conffile_unset(conf.text, names, &count, fault) &&
 		append(restore, HA_RESTORE_AUTO_CONF, "archive_mode", "off", fault) && write_missing(restore, fault) &&
 		write_cluster_settings(restore, fault) && keep_places_here(restore, fault);

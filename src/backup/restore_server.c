@@ -73,9 +73,11 @@ is_over(const HaRestore *restore, HaUs began_us, HaFault *fault)
 	if (ha_process_interrupted())
 		return !ha_fault(fault, NULL, "interrupted");
 	if (restore->limit_us != 0 && ha_files_space(restore->data.text) < ha_repository_reserve(restore->data.text))
-		return !ha_fault(fault, NULL, "its disk has become full"); /* WAL may be received to the same one */
+		return !ha_fault(fault, NULL,
+						 "the disk of the restored copy is almost full"); /* WAL may be received to the same one */
 	if (restore->limit_us != 0 && ha_clock_now().mono_us - began_us > restore->limit_us)
-		return !ha_fault(fault, NULL, "a phase took more than %s", ha_moment_length(restore->limit_us).text);
+		return !ha_fault(fault, NULL, "a phase of the drill timed out after %s",
+						 ha_moment_length(restore->limit_us).text);
 	return false;
 }
 
@@ -118,11 +120,13 @@ write_settings(HaRestore *restore, HaFault *fault)
 			 control.commit_timestamps ? "on" : "off");
 	if (!ha_conffile_add(text, sizeof(text), "shared_preload_libraries", restore->preload ? restore->preload : "") ||
 		!ha_conffile_add(text, sizeof(text), "data_directory", restore->data.text))
-		return ha_fault(fault, NULL, "the path or the list of libraries is too long, or has a line end");
+		return ha_fault(fault, NULL,
+						"the data directory path or the --preload list is too long, or contains a line "
+						"break");
 	return (ha_files_write_line(work.text, "postgresql.conf", text) &&
 			ha_files_write_line(work.text, "pg_ident.conf", "") &&
 			ha_files_write_line(work.text, "pg_hba.conf", "local all all trust")) ||
-		ha_fault(fault, NULL, "\"%s\" can't be written: %s", work.text, strerror(errno));
+		ha_fault(fault, NULL, "could not write \"%s\": %s", work.text, strerror(errno));
 }
 
 static HaCell
@@ -189,9 +193,9 @@ blame_end(const HaRestore *restore, const HaTask *task, HaFault *fault)
 		return ha_task_succeeded(task, fault) ? ha_fault(fault, NULL, "the restored server was stopped") : false;
 	return ha_fault_lasting(fault,
 							ha_foreign_says(task->end.tail, HA_FOREIGN_UNKNOWN_RESOURCE_MANAGER) ?
-								"a library that has WAL of its own is named with --preload" :
+								"specify libraries that write custom WAL records with --preload" :
 								NULL,
-							"the restored server has ended: %s", fatal != NULL ? fatal : task->end.tail);
+							"the restored server exited: %s", fatal != NULL ? fatal : task->end.tail);
 }
 
 /* pg_ctl would report success as soon as the recovery has begun. The status "ready" comes after its end. */
@@ -268,7 +272,7 @@ ha_restore_open(HaRestore *restore, HaFault *fault)
 
 	/* Nobody in the cluster can have made roles of these names, and given them code to run. */
 	if (!ha_mac_random(&restore->role, sizeof(restore->role)))
-		return ha_fault(fault, NULL, "the operating system gave no random numbers");
+		return ha_fault(fault, NULL, "could not generate random numbers");
 	snprintf(input, sizeof(input),
 			 "%sCREATE ROLE %.63s SUPERUSER LOGIN\nCREATE ROLE %.63s BYPASSRLS LOGIN IN ROLE pg_read_all_data\n",
 			 opening, role_of(restore, false).text, role_of(restore, true).text);
@@ -338,7 +342,7 @@ ha_restore_ask(HaRestore *restore, const HaQuestion *question, HaFault *fault)
 
 	if (ha_restore_client(restore, question, output, fault) &&
 		(text = ha_files_read(ha_path("/proc/self/fd/%d", output).text, OUTPUT_BYTES_MAX, &length)) == NULL)
-		ha_fault(fault, NULL, "the answer can't be read: %s", strerror(errno));
+		ha_fault(fault, NULL, "could not read the query result: %s", strerror(errno));
 	if (length > 0 && text != NULL && text[length - 1] == '\n')
 		text[length - 1] = '\0';
 	close(output);

@@ -80,14 +80,16 @@ find_database(HaRestore *restore, HaQuestion *question, const char *all, char ki
 			snprintf(kind, 4, "%s", answer);
 		free(answer);
 		if (has && found != NULL)
-			return ha_fault(fault, "choose with --database", "the databases \"%s\" and \"%s\" have such a table", found,
-							question->database);
+			return ha_fault(fault, "specify the database with --database",
+							"the table exists in both databases \"%s\" and \"%s\"", found, question->database);
 		found = has ? question->database : found;
 	}
 	question->database = found;
 	return found != NULL ||
-		ha_fault(fault, "write it as in SQL: SCHEMA.TABLE, with double quotes around capital letters",
-				 "there was no such table at that moment");
+		ha_fault(fault,
+				 "write the name as in SQL: SCHEMA.TABLE, with double quotes around names that have capital "
+				 "letters",
+				 "the table did not exist at the restore target");
 }
 
 bool
@@ -103,21 +105,24 @@ ha_restore_print_table(HaRestore *restore, const char *table, const char *databa
 		find_database(restore, &question, database != NULL ? only.text : all, kind, fault);
 
 	if (ok && (strchr("rp", kind[0]) == NULL || kind[1] != 'p'))
-		ok = ha_fault(fault, "--table takes a table whose rows are all in the WAL, or one partition",
+		ok = ha_fault(fault, "specify a logged table, or a single logged partition, with --table",
 					  kind[1] == 'u' ?
-						  "the table, or a partition of it, is unlogged or foreign: no backup has the rows" :
-						  "that is no table");
+						  "the table or one of its partitions is unlogged or foreign, so no backup contains its "
+						  "rows" :
+						  "the relation specified with --table is not a permanent table");
 	question.script = print;
 	ok = ok && ha_restore_client(restore, &question, STDOUT_FILENO, fault);
 	ha_restore_close(restore);
 	if (ok)
 		ha_repository_say(
 			restore->plan->catalog->repository,
-			"load the SQL into the database \"%s\", logged in as the table's owner; its last line puts the rows back",
+			"load the SQL into the database \"%s\" as the table's owner; then run the statement in the comment on "
+			"its last line to insert the missing rows",
 			question.database);
 	if (ok && kind[2] == 'c')
 		ha_repository_say(restore->plan->catalog->repository,
-						  "other tables inherit from it, and their rows are NOT in the SQL: restore each of them, too");
+						  "other tables inherit from this table, and their rows are NOT in the SQL: restore each "
+						  "of them separately");
 	free(all);
 	fault->lasting = false;
 	return ok;

@@ -74,7 +74,7 @@ check_auto_conf(const HaRepository *repository, const char *folder, HaFault *fau
 	if (manifest != NULL)
 		fclose(manifest);
 	if (listed && !readable && error != ENOENT)
-		return ha_fault(fault, NULL, "\"%s\" can't be read: %s", path.text, strerror(error));
+		return ha_fault(fault, NULL, "could not read \"%s\": %s", path.text, strerror(error));
 	return !listed || (readable && strstr(line, ha_path("\"Checksum\": \"%08x\"", ntohl(sum)).text) != NULL) ||
 		ha_fault_lasting(fault, NULL, "\"%s\" is missing or damaged", path.text);
 }
@@ -93,7 +93,7 @@ ha_verify_end(const HaRepository *repository, const char *folder, HaTask *task, 
 						   fault))
 		return false;
 	if (control.system_id != repository->system_id)
-		return ha_fault_lasting(fault, NULL, "it is of another cluster: its system identifier differs");
+		return ha_fault_lasting(fault, NULL, "the backup belongs to another cluster: its system identifier differs");
 	return check_auto_conf(repository, folder, fault) && check_own_wal(repository, folder, fault);
 }
 

@@ -98,14 +98,14 @@ list(HaWalFolder *folder, const HaRepository *repository, const char *below, con
 	files->segment_bytes = repository->segment_bytes;
 	if (!add_names(folder, 0, tli) || !add_names(folder, 0, tli) ||
 		(repository->aside != NULL && strcmp(below, "wal") == 0 && !add_aside(folder, tli, of)))
-		return ha_fault(fault, NULL, "\"%s\" can't be read: %s", folder->path.text, strerror(errno));
+		return ha_fault(fault, NULL, "could not read \"%s\": %s", folder->path.text, strerror(errno));
 	for (size_t i = 0; i < json_array_size(archived); i++)
 	{
 		const char *name = json_string_value(json_array_get(archived, i));
 		HaWalFile file = {0};
 
 		if (name != NULL && ha_windows_parse_file(name, files->segment_bytes, &file) && !add_file(files, file))
-			return ha_fault(fault, NULL, "there is no memory");
+			return ha_fault(fault, NULL, "out of memory");
 	}
 	if (files->count > 0)
 		qsort(files->file, files->count, sizeof(HaWalFile), ha_windows_compare);
@@ -171,7 +171,9 @@ open_folder(HaWalFolder *folder, const HaRepository *repository, const char *bel
 	tli = chosen != 0 ? chosen : tli;
 	folder->line = malloc(sizeof(HaLine));
 	if (folder->line == NULL || !ha_wal_folder_read_line(path_of(folder, of).text, tli, folder->line))
-		return ha_fault_lasting(fault, "restart the backup server, or copy that file from the repository's notes",
+		return ha_fault_lasting(fault,
+								"restart the backup server, or copy the history file from the repository's notes "
+								"directory",
 								"\"%s/%08X.history\" is missing or damaged", path_of(folder, of).text, (unsigned) tli);
 	folder->received = (HaLsn) noted[1] << 32 | noted[2];
 	if (folder->received > ha_windows_end_of(folder->line, noted[0]))
@@ -298,7 +300,7 @@ try_file(const HaWalFolder *folder, HaWalFile file, HaLsn end, Best *best, HaFau
 
 		memset(bytes, 0, size);
 		return error == ENOENT ||
-			ha_fault(fault, NULL, "\"%s\" can't be read: %s", ha_wal_folder_path(folder, file).text, strerror(error));
+			ha_fault(fault, NULL, "could not read \"%s\": %s", ha_wal_folder_path(folder, file).text, strerror(error));
 	}
 	if (end - file.start < size)
 	{
@@ -342,7 +344,7 @@ load(const HaScan *scan, HaLsn start, Best *best, HaFault *fault)
 	best->other = malloc(size);
 	best->written = 0;
 	best->file = (HaWalFile){start, ha_windows_tli_at(line, start + size - 1), true, 0};
-	ok = best->other != NULL || ha_fault(fault, NULL, "there is no memory");
+	ok = best->other != NULL || ha_fault(fault, NULL, "out of memory");
 	if (scan->own == NULL || (start + size > scan->own_end && !scan->own_only))
 		ok = ok && try_folder(scan->wal, line, start, UINT64_MAX, best, fault);
 	written = best->written;
@@ -394,17 +396,17 @@ judge_end(const HaScan *scan, HaLsn position, HaFault *fault)
 	if (own)
 		ha_fault_lasting(fault, NULL, "\"%s\" is missing or damaged", ha_wal_folder_path(scan->own, file).text);
 	else if (next == 0 && position < wal->received)
-		ha_fault_lasting(fault, NULL, "WAL up to " HA_LSN_FORMAT " was received, but \"%s\" is missing or cut off",
+		ha_fault_lasting(fault, NULL, "WAL up to %X/%X was received, but \"%s\" is missing or truncated",
 						 HA_LSN_ARGS(wal->received), ha_wal_folder_path(wal, file).text);
 	else if (next == 0)
 		return HA_WAL_END;
 	else if (ha_files_exists(ha_repository_path(wal->repository, "notes/lost-%016" PRIX64, next).text))
 		ha_fault_lasting(fault, NULL,
-						 "there is a hole from " HA_LSN_FORMAT " to " HA_LSN_FORMAT
-						 ": the cluster removed that WAL before it was received",
+						 "there is a WAL gap from %X/%X to %X/%X: the cluster removed this WAL before the backup "
+						 "server received it",
 						 HA_LSN_ARGS(position), HA_LSN_ARGS(next));
 	else
-		ha_fault_lasting(fault, NULL, "there is a hole from " HA_LSN_FORMAT " to " HA_LSN_FORMAT ": \"%s\" is missing",
+		ha_fault_lasting(fault, NULL, "there is a WAL gap from %X/%X to %X/%X: \"%s\" is missing",
 						 HA_LSN_ARGS(position), HA_LSN_ARGS(next), ha_wal_folder_path(wal, file).text);
 	return HA_WAL_DAMAGED;
 }
@@ -423,14 +425,14 @@ ha_scan_run(HaScan *scan, HaLsn from, HaFault *fault)
 		scan->segment = reader.position - reader.position % repository->segment_bytes;
 		end = HA_WAL_DAMAGED;
 		if (best.bytes == NULL || ha_process_interrupted())
-			ha_fault(fault, NULL, best.bytes == NULL ? "there is no memory" : "interrupted");
+			ha_fault(fault, NULL, best.bytes == NULL ? "out of memory" : "interrupted");
 		else if (!load_steady(scan, &reader, &best, fault))
 			break;
 		else if ((end = ha_wal_reader_read(&reader, best.bytes, best.file.partial, scan->visit, scan->self)) ==
 				 HA_WAL_END)
 			end = judge_end(scan, reader.position, fault);
 		else if (end == HA_WAL_DAMAGED)
-			ha_fault_lasting(fault, NULL, "\"%s\" is damaged near " HA_LSN_FORMAT,
+			ha_fault_lasting(fault, NULL, "\"%s\" is damaged near %X/%X",
 							 ha_wal_folder_path(best.own ? scan->own : scan->wal, best.file).text,
 							 HA_LSN_ARGS(reader.position));
 	}

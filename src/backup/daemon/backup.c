@@ -23,7 +23,7 @@
 #define LOCK_US (15 * HA_SECOND_US) /* the processes of one that was killed end their programs first */
 #define AGAIN_US (2 * HA_SECOND_US)
 #define END_US (20 * HA_SECOND_US)
-#define KEY_HINT "pg_haops backup-key prints it on a member; the file must have mode 0600"
+#define KEY_HINT "run pg_haops backup-key on a member, and save its output in a file with mode 0600"
 
 static struct
 {
@@ -49,7 +49,7 @@ keep_parts(const HaBackupServer *server)
 		if (parts[i].pid > 0 && waitpid(parts[i].pid, NULL, WNOHANG) != 0)
 		{
 			if (!ha_process_interrupted())
-				ha_repository_say(&server->repository, "the %s has ended, and is started again", parts[i].name);
+				ha_repository_say(&server->repository, "the %s process exited; restarting it", parts[i].name);
 			parts[i].pid = 0;
 		}
 		if (parts[i].pid > 0 || ha_clock_now().mono_us < parts[i].again_us || ha_process_interrupted())
@@ -102,13 +102,15 @@ find_key(HaBackupServer *server, HaFault *fault)
 		return ha_fault(fault, "save it as plain ASCII text", "the key file \"%s\" %s", given,
 						utf16 ? "is in UTF-16" : "begins with a byte order mark, which could not be removed");
 	if (error != 0 && error != EFBIG)
-		return ha_fault(fault, KEY_HINT, "the key file \"%s\" can't be read: %s", given, strerror(error));
+		return ha_fault(fault, KEY_HINT, "could not read the key file \"%s\": %s", given, strerror(error));
 	if (!fits)
-		return ha_fault(fault, KEY_HINT, "\"%s\" is no key for a backup server; the cluster's own must not lie here",
+		return ha_fault(fault, KEY_HINT,
+						"\"%s\" is not a backup server key file; do not use the cluster key on a backup "
+						"server",
 						given);
 	(void) ha_private_revoke_group(given);
 	if (stat(given, &about) != 0 || (about.st_mode & 077) != 0)
-		return ha_fault(fault, KEY_HINT, "others may read or write the key file \"%s\"", given);
+		return ha_fault(fault, KEY_HINT, "the key file \"%s\" has group or world access", given);
 	server->key_file = ha_path("%s/%s", given[0] == '/' || getcwd(here, sizeof(here)) == NULL ? "" : here, given);
 	return true;
 }
@@ -124,13 +126,15 @@ identify(HaBackupServer *server, HaBackupMember join, HaFault *fault)
 	PGresult *result;
 
 	if (join.port == 0)
-		return ha_fault(fault, "name a member with --through", "\"%s\" is new", repository->directory);
+		return ha_fault(fault, "specify the address of a member with --through",
+						"repository \"%s\" is new, so no cluster member is known yet", repository->directory);
 	result = ha_pgconn_query(ha_backup_target(server, join, HA_LOGIN_DATABASE), HA_SQL(sql), fault);
 	if (result == NULL)
 	{
 		snprintf(fault->hint, sizeof(fault->hint),
-				 "--through is the address of a member's PostgreSQL, whose pg_hba.conf "
-				 "must let " HA_LOGIN_BACKUP " in from here; the key must be of the cluster's present one");
+				 "check that --through is a member's PostgreSQL address, that its pg_hba.conf allows "
+				 "" HA_LOGIN_BACKUP " to connect from this host, and that the key file was created after the last "
+				 "pg_haops rotate-key");
 		return false;
 	}
 	repository->system_id = (uint64_t) strtoll(ha_pgconn_text(result, 0, 0), NULL, 10);
@@ -142,7 +146,7 @@ identify(HaBackupServer *server, HaBackupMember join, HaFault *fault)
 	PQclear(result);
 	return (repository->segment_bytes >= 1 << 20 &&
 			(repository->segment_bytes & (repository->segment_bytes - 1)) == 0) ||
-		ha_fault(fault, NULL, "the server's answer is not understood");
+		ha_fault(fault, NULL, "the server reported an invalid wal_segment_size");
 }
 
 /* Release 1.1, and a database in another encoding, have question marks for what is not ASCII. */
@@ -175,7 +179,7 @@ is_the_only_one(const HaBackupServer *server, HaFault *fault)
 							&ignored))
 			return other[0] == '\0' || is_same_repository(other, own.text) ||
 				ha_fault(fault, "a cluster has only one backup server: stop the other one, and wait for a minute",
-						 "the backup server in %.300s serves this cluster", other);
+						 "this cluster already has a backup server, at %.300s", other);
 	}
 	return true;
 }
@@ -196,8 +200,11 @@ is_not_lost(const HaBackupServer *server, HaBackupMember join, HaFault *fault)
 	own = ha_path("%s:%s", host, server->repository.directory);
 	return !ha_pgconn_value(ha_backup_target(server, join, NULL), HA_SQL(sql), known, sizeof(known), &ignored) ||
 		!is_same_repository(known, own.text) ||
-		ha_fault(fault, "is its disk mounted? If they are gone for good, run SELECT haops.forget_backup_server()",
-				 "\"%s\" is empty, and the cluster knows of backups in it", server->repository.directory);
+		ha_fault(fault,
+				 "check that the disk is mounted; if the backups are permanently lost, run SELECT "
+				 "haops.forget_backup_server()",
+				 "repository \"%s\" is empty, but the cluster has records of backups in it",
+				 server->repository.directory);
 }
 
 static bool
@@ -221,18 +228,20 @@ open_server(HaBackupServer *server, const HaBackupOrder *order, bool may_be_new,
 	server->order = order;
 	server->board = mmap(NULL, sizeof(HaBackupBoard), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (server->board == MAP_FAILED)
-		return ha_fault(fault, NULL, "there is no memory");
+		return ha_fault(fault, NULL, "out of memory");
 	if (geteuid() == 0)
-		return ha_fault(fault, "run the backup server as an unprivileged user", "root can't run PostgreSQL's programs");
+		return ha_fault(fault, "run the backup server as an unprivileged user",
+						"cannot run PostgreSQL programs as root");
 	if (!find_key(server, fault) || !ha_repository_open(repository, order->directory, may_be_new, teller, fault) ||
 		!ha_pgbackrest_configure(repository, &order->stanza, fault))
 		return false;
 	repository->listed_only = true;
 	if (ha_repository_has_stanza(repository) && order->builtin_option != NULL)
 		return ha_fault(fault, "set retention and compression in pgBackRest's configuration",
-						"%s is for the built-in engine", order->builtin_option);
+						"%s cannot be used with a pgBackRest stanza", order->builtin_option);
 	if (ha_repository_lock(repository, HA_LOCK_SERVER, LOCK_US) < 0)
-		return ha_fault(fault, "stop it first", "another backup server works in \"%s\"", repository->directory);
+		return ha_fault(fault, "stop the other backup server first", "another backup server is running in \"%s\"",
+						repository->directory);
 	is_new = repository->system_id == 0 || (ha_repository_has_stanza(repository) && repository->cluster_id[0] == '\0');
 	if (!is_new)
 		ha_resolver_keep_in(repository->directory);
@@ -252,7 +261,7 @@ open_server(HaBackupServer *server, const HaBackupOrder *order, bool may_be_new,
 		!(ha_repository_has_stanza(repository) ? finds_stanza(repository, fault) : is_not_lost(server, join, fault)))
 		return false;
 	return server->board->member[0].port != 0 || join.port != 0 ||
-		ha_fault(fault, "name one with --through", "no member of the cluster is known");
+		ha_fault(fault, "specify the address of a member with --through", "no member of the cluster is known");
 }
 
 bool
@@ -276,12 +285,12 @@ ha_backup_run(const HaBackupOrder *order, HaTeller teller, HaFault *fault)
 	ha_resolver_keep_in(server.repository.directory);
 	ha_backup_note_cluster(&server);
 	server.board->since_us = ha_clock_wall_us();
-	ha_repository_say(&server.repository, "keeping the backups of the cluster %s in \"%s\"", server.repository.name,
-					  server.repository.directory);
+	ha_repository_say(&server.repository, "backup server started for cluster %s, with repository \"%s\"",
+					  server.repository.name, server.repository.directory);
 	if (!ha_cell_possible())
 		ha_repository_say(&server.repository,
-						  "this kernel gives no namespaces to this user: a superuser of the cluster "
-						  "could run code in a drill, with all rights on the backups");
+						  "user namespaces are not available to this user, so drills are not isolated: a superuser "
+						  "of the cluster could run code in a drill, with full access to the backups");
 	ha_backup_receive(&server, keep_parts);
 	end_parts();
 	return true;
@@ -303,5 +312,5 @@ ha_backup_remove(const HaBackupOrder *order, HaTeller teller, HaFault *fault)
 			leads[0] == 't')
 			return ha_pgconn_value(member, HA_SQL("SELECT haops.forget_backup_server()"), NULL, 0, fault);
 	}
-	return ha_fault(fault, "run SELECT haops.forget_backup_server() on it", "the leader can't be reached");
+	return ha_fault(fault, "run SELECT haops.forget_backup_server() on the leader", "could not reach the leader");
 }

@@ -92,8 +92,9 @@ learn_settings(const HaBackupServer *server, HaBackupMember member, HaFault *fau
 	PGresult *result = ha_pgconn_query(ha_backup_target(server, member, HA_LOGIN_DATABASE), HA_SQL(sql), fault);
 	bool ok = result != NULL &&
 		(ha_backup_is_ours(server, result) ||
-		 ha_fault_lasting(fault, "give that cluster a directory of its own",
-						  "the server at %s port %u is of another cluster than the backups", member.host, member.port));
+		 ha_fault_lasting(fault, "use a separate repository directory for each cluster",
+						  "the server at %s port %u belongs to a different cluster than this repository", member.host,
+						  member.port));
 
 	if (ok)
 	{
@@ -118,12 +119,12 @@ ha_backup_learn(const HaBackupServer *server, HaBackupMember member, HaFault *fa
 						 HA_SQL("SELECT to_regclass('haops.backups') IS NOT NULL"), answer, sizeof(answer), fault))
 		return false;
 	if (strcmp(answer, "t") != 0)
-		return ha_fault(fault, "run CREATE EXTENSION pg_haops there, on the leader",
-						"the database \"%s\" lacks the extension", server->board->database);
+		return ha_fault(fault, "run CREATE EXTENSION pg_haops in that database on the leader",
+						"extension pg_haops is not installed in database \"%s\"", server->board->database);
 	if (!ha_pgconn_value(ha_backup_target(server, member, NULL), HA_SQL(members), answer, sizeof(answer), fault))
 		return false;
 	if (answer[0] == '\0')
-		return ha_fault(fault, NULL, "the server at %s knows no members", member.host);
+		return ha_fault(fault, NULL, "the server at %s reports no cluster members", member.host);
 	put_members(server->board, answer);
 	ha_backup_note_cluster(server);
 	return true;

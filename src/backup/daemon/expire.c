@@ -97,8 +97,9 @@ remove_chain(HaCatalog *catalog, int root)
 			return;
 		remove_note(catalog, "", backup->id);
 		unlink(ha_repository_path(catalog->repository, "notes/%s.discarded", backup->id).text);
-		ha_repository_say(catalog->repository, "backup %s has expired, %s", backup->id,
-						  ha_files_remove_tree(old.text) ? "and is removed" : "but its folder can't be removed");
+		ha_repository_say(catalog->repository, "backup %s expired, %s", backup->id,
+						  ha_files_remove_tree(old.text) ? "and was removed" :
+														   "but its directory could not be removed");
 		backup->state = HA_BACKUP_FAILED;
 	}
 }
@@ -203,7 +204,8 @@ is_one_away(const HaCatalog *catalog, HaUs keep_us)
 		if (!backup->away || is_superseded(catalog, backup, keep_us))
 			continue;
 		ha_repository_say(catalog->repository,
-						  "nothing expires: the folder of backup %s is gone; if for good, remove notes/%s.json",
+						  "expiry of backups and WAL is suspended, because the directory of backup %s is missing; "
+						  "if it is permanently lost, remove notes/%s.json",
 						  backup->id, backup->id);
 		return true;
 	}

@@ -99,9 +99,10 @@ give_segment(const HaBackupServer *server, const HaWalFolder *wal, struct pg_con
 	bool ok;
 
 	if (bytes == NULL || !ha_wal_folder_read(wal, &file, bytes))
-		ok = ha_fault(fault, NULL, "%s can't be read here: %s", name, strerror(errno));
+		ok = ha_fault(fault, NULL, "could not read WAL segment %s from the repository: %s", name, strerror(errno));
 	else if (seal == NULL || seal[0] == '\n')
-		ok = ha_fault(fault, NULL, "the leader had removed %s before it could seal it", name);
+		ok = ha_fault(fault, NULL, "WAL segment %s is not signed, because the leader removed it before signing it",
+					  name);
 	else
 	{
 		HaSql sql = HA_SQL("SELECT haops_internal.take_wal($1::text, $2::text, $3::bytea)", name, seal,
@@ -139,7 +140,7 @@ give_rewind(const HaBackupServer *server, const HaWalFolder *wal, const char *na
 	session = connect_to(server, server->board->leader, &fault);
 	if (session == NULL || !give_segment(server, wal, session, file.start, &fault))
 	{
-		ha_fault_prefix(&fault, "a rewind needs WAL that cannot be delivered: ");
+		ha_fault_prefix(&fault, "could not deliver WAL that a rewind needs: ");
 		ha_backup_complain(server, &said, &fault);
 	}
 	else
@@ -189,11 +190,14 @@ give_member(const HaBackupServer *server, const HaWalFolder *wal, HaLsn until, c
 		ha_pgconn_close(session);
 		if (!given)
 		{
-			ha_fault_prefix(&fault, "%s lacks WAL that the leader no longer has, and can't get it from here: ", name);
+			ha_fault_prefix(&fault,
+							"standby %s needs WAL that the leader has removed, but the backup server could "
+							"not deliver it: ",
+							name);
 			ha_backup_complain(server, &known[id].said, &fault);
 			return false;
 		}
-		ha_fault(&fault, NULL, "%s gets the WAL up to " HA_LSN_FORMAT " from here: the leader no longer has it", name,
+		ha_fault(&fault, NULL, "sending standby %s the WAL up to " HA_LSN_FORMAT ", which the leader has removed", name,
 				 HA_LSN_ARGS(until));
 		ha_backup_complain(server, &known[id].said, &fault);
 	}
@@ -277,7 +281,8 @@ read_archived(const HaBackupServer *server, const HaWalFolder *wal, const char *
 	task.end.timed_out = ha_task_runs(&task, READ_US);
 	ha_task_stop(&task, SIGKILL, 0);
 	if (ha_task_succeeded(&task, fault) && (theirs = ha_files_read(path.text, size, &count)) == NULL)
-		ha_fault(fault, NULL, "--restore-command has succeeded, but what it wrote can't be read: %s", strerror(errno));
+		ha_fault(fault, NULL, "--restore-command succeeded, but its output file could not be read: %s",
+				 strerror(errno));
 	if (theirs != NULL)
 		state = count == size &&
 				(ours == NULL || !ha_wal_folder_read(wal, &file, ours) || memcmp(ours, theirs, size) == 0) ?

@@ -52,7 +52,7 @@ note_timeline(const HaBackupServer *server)
 		ha_backup_complain(server, &said, NULL);
 	else if (!ha_process_interrupted())
 	{
-		ha_fault_prefix(&fault, "could not note the leader's timeline: ");
+		ha_fault_prefix(&fault, "could not record the leader's timeline: ");
 		ha_backup_complain(server, &said, &fault);
 	}
 }

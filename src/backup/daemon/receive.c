@@ -126,16 +126,16 @@ find_leader(Receiver *r, HaUs every_us, HaFault *fault)
 		ha_pgconn_watch(watch, ha_backup_conninfo(r->server, r->member[i], HA_LOGIN_DATABASE).text, HA_SQL(question),
 						watch->conn == NULL && every_us >= HA_SECOND_US ? AGAIN_MAX_US : every_us, ANSWER_US);
 		if (watch->answer_us == 0 && watch->fault.text[0] != '\0' && !heard && !fault->lasting)
-			ha_fault(fault, "after pg_haops rotate-key, replace the key file with what pg_haops backup-key prints",
+			ha_fault(fault, "after pg_haops rotate-key, replace the key file with the output of pg_haops backup-key",
 					 "no member answers: %.900s", watch->fault.text);
 		if (watch->answer_us == 0)
 			continue;
 		if (read_answer(r, i, &seen))
-			heard = !ha_fault(fault, NULL, "no member that can be reached leads");
+			heard = !ha_fault(fault, NULL, "none of the reachable members is the leader");
 		else if (!heard)
-			ha_fault_lasting(fault, "give that cluster a directory of its own",
-							 "the server at %s port %u is of another cluster than the backups", seen.member.host,
-							 seen.member.port);
+			ha_fault_lasting(fault, "use a separate repository directory for each cluster",
+							 "the server at %s port %u belongs to a different cluster than this repository",
+							 seen.member.host, seen.member.port);
 		if (seen.tli > r->leader.tli)
 			r->leader = seen;
 	}
@@ -194,7 +194,7 @@ look_after(Receiver *r, HaUs now_us)
 	if (!ha_task_runs(&r->task, 0))
 	{
 		if (ha_task_succeeded(&r->task, &fault))
-			ha_fault(&fault, NULL, "the leader has ended the stream");
+			ha_fault(&fault, NULL, "the leader closed the WAL stream");
 		r->failures = r->has_received && r->task.child.took_us > 2 * HA_SECOND_US ? -1 : r->failures;
 		fail(r, &fault, r->failures < 0 ? 0 : now_us);
 		return;
@@ -232,7 +232,8 @@ look_after(Receiver *r, HaUs now_us)
 	if (now_us - r->progress_us < STALL_US)
 		return;
 	ha_task_stop(&r->task, SIGKILL, 0);
-	ha_fault(&fault, NULL, "no WAL has come for %s, although the leader has more", ha_moment_length(STALL_US).text);
+	ha_fault(&fault, NULL, "no WAL was received for %s, although the leader has newer WAL",
+			 ha_moment_length(STALL_US).text);
 	fail(r, &fault, now_us);
 }
 
@@ -253,7 +254,9 @@ look_at_room(Receiver *r, HaUs now_us)
 		return;
 	ha_task_stop(&r->task, SIGINT, HA_SECOND_US);
 	ha_fault(&fault, "free disk space, or shorten --keep",
-			 "less than %s are free in the repository: WAL waits on the members", ha_moment_size(reserve).text);
+			 "the repository has less than %s of free space, so WAL streaming is paused and WAL accumulates on the "
+			 "members",
+			 ha_moment_size(reserve).text);
 	set_state(r, HA_RECEIVER_FULL, &fault);
 }
 

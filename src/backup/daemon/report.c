@@ -65,7 +65,7 @@ describe_server(const HaBackupServer *server, const HaCatalog *catalog, const Ha
 
 	if (trouble == NULL && access(notes.text, W_OK) != 0)
 	{
-		ha_fault(&unwritable, NULL, "\"%s\" can't be written: %s", notes.text, strerror(errno));
+		ha_fault(&unwritable, NULL, "could not write \"%s\": %s", notes.text, strerror(errno));
 		trouble = &unwritable; /* no backup could say that it has failed */
 	}
 	trouble_us = trouble == NULL ? 0 : trouble_us != 0 ? trouble_us : ha_clock_wall_us();
@@ -116,7 +116,7 @@ send_report(const HaBackupServer *server, const char *text, HaFault *fault)
 	PGresult *result;
 
 	if (text == NULL)
-		return ha_fault(fault, NULL, "there is no memory");
+		return ha_fault(fault, NULL, "out of memory");
 	leader.limit_us = HA_BACKUP_ASK_US;
 	result = ha_pgconn_query(leader, ha_pgconn_binary(HA_SQL(sql, text), 1, strlen(text)), fault);
 	if (result == NULL)
@@ -157,7 +157,7 @@ turn(const HaBackupServer *server)
 
 	ok = ok && !ha_process_interrupted() && send_report(server, text, &fault);
 	if (!ok)
-		ha_fault_prefix(&fault, "no report reaches the leader: ");
+		ha_fault_prefix(&fault, "could not send the status report to the leader: ");
 	if (!ha_process_interrupted())
 		ha_backup_complain(server, &said, ok ? NULL : &fault);
 	free(text);

@@ -116,7 +116,8 @@ full_due_us(Scheduler *s, const HaUrgency *urgent, const HaRemedy *remedy, int64
 	if (remedied_us == 0)
 		return now_us;
 	ha_fault(&fault, "find the cause, then run SELECT haops.backup_now('full')",
-			 "a full backup has not helped, so the next one waits for the schedule: %s", urgent->text);
+			 "a full backup did not fix the problem, so the next full backup will run only on schedule: %s",
+			 urgent->text);
 	ha_backup_complain(s->server, &s->said_in_vain, &fault);
 	return due_us(s, remedied_us, every_us, now_us);
 }
@@ -131,9 +132,9 @@ choose_parent(const Scheduler *s)
 	if (ha_repository_has_stanza(s->repository))
 		return parent;
 	if (!s->server->board->summarizes)
-		ha_fault(&fault, NULL, "an incremental one needs PostgreSQL 17, and summarize_wal");
+		ha_fault(&fault, NULL, "incremental backups require PostgreSQL 17 or later with summarize_wal on");
 	else if (parent->start_tli != s->server->board->leader_tli)
-		ha_fault(&fault, NULL, "the timeline has changed");
+		ha_fault(&fault, NULL, "the timeline has changed since the parent backup");
 	else
 	{
 		const HaBackup *checked = parent;
@@ -145,7 +146,7 @@ choose_parent(const Scheduler *s)
 			checked = &s->catalog.backup[checked->parent];
 		}
 	}
-	ha_repository_say(s->repository, "a full backup is taken: %s", fault.text);
+	ha_repository_say(s->repository, "starting a full backup: %s", fault.text);
 	return NULL;
 }
 
@@ -171,7 +172,7 @@ back_up(Scheduler *s, int64_t now_us)
 		return false;
 	board->requests &= ~requests;
 	if (urgent != NULL)
-		ha_repository_say(s->repository, "a full backup is taken: %s", urgent->text);
+		ha_repository_say(s->repository, "starting a full backup: %s", urgent->text);
 	if (urgent == NULL && full_us > now_us && (requests & HA_REQUEST_FULL) == 0)
 		parent = choose_parent(s);
 	if (ha_backup_take(s->server, parent, urgent != NULL) && parent == NULL)
@@ -252,7 +253,7 @@ tidy_up(Scheduler *s)
 		if (backup->state < HA_BACKUP_FAILED)
 		{
 			backup->state = HA_BACKUP_FAILED;
-			snprintf(backup->reason, sizeof(backup->reason), "the backup server has ended meanwhile");
+			snprintf(backup->reason, sizeof(backup->reason), "the backup server exited during the backup");
 			ha_backup_write_note(s->repository, backup, &fault);
 		}
 		if (strcmp(s->checked, backup->id) == 0)

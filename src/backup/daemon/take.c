@@ -56,7 +56,7 @@ typedef struct Take
 static bool
 cant_write(const Take *take, HaFault *fault)
 {
-	return ha_fault(fault, NULL, "\"%s\" can't be written: %s", take->path.text, strerror(errno));
+	return ha_fault(fault, NULL, "could not write \"%s\": %s", take->path.text, strerror(errno));
 }
 
 static bool
@@ -114,8 +114,8 @@ look_at_source(Take *take, HaFault *fault)
 	}
 	PQclear(result);
 	return space >= needed || ha_repository_reserve(take->repository->directory) == 0 ||
-		ha_fault_lasting(fault, NULL, "%s are needed in the repository, and %s are free", ha_moment_size(needed).text,
-						 ha_moment_size(space).text);
+		ha_fault_lasting(fault, NULL, "not enough disk space in the repository: %s required, %s free",
+						 ha_moment_size(needed).text, ha_moment_size(space).text);
 }
 
 /* ---- Copying ---- */
@@ -129,15 +129,16 @@ source_is_well(const Take *take, const HaPgWatch *watch, HaUs quiet_us, HaFault 
 	if (ha_process_interrupted())
 		return ha_fault_lasting(fault, NULL, "the backup server was stopped");
 	if (ha_files_space(take->path.text) < ha_repository_reserve(take->path.text))
-		return ha_fault_lasting(fault, NULL, "the repository has become full");
+		return ha_fault_lasting(fault, NULL, "the repository's disk is almost full");
 	if (quiet_us > (watch->answer_us == 0 ? SILENT_US : STUCK_US))
-		return ha_fault(fault, NULL, "nothing has come from %s for %s", name, ha_moment_length(quiet_us).text);
+		return ha_fault(fault, NULL, "no data was received from %s for %s", name, ha_moment_length(quiet_us).text);
 	if (watch->answer_us == 0 || take->source.leads)
 		return true;
 	if (!ha_pgdata_lsn(ha_pgconn_text(watch->answer, 0, 0), &replayed))
-		return ha_fault(fault, NULL, "%s leads now", name);
+		return ha_fault(fault, NULL, "source standby %s was promoted during the backup", name);
 	return take->server->board->leader_lsn < replayed + LAG_BYTES_MAX ||
-		ha_fault(fault, NULL, "%s has fallen more than %s behind", name, ha_moment_size(LAG_BYTES_MAX).text);
+		ha_fault(fault, NULL, "source standby %s is more than %s behind the leader", name,
+				 ha_moment_size(LAG_BYTES_MAX).text);
 }
 
 /* pg_basebackup does not always say so. Returns false. */
@@ -150,7 +151,8 @@ name_promotion(const Take *take, HaFault *fault)
 	return !take->source.leads &&
 		ha_pgconn_value(ha_backup_target(take->server, take->source.member, HA_LOGIN_DATABASE),
 						HA_SQL("SELECT pg_is_in_recovery()"), answer, sizeof(answer), &ignored) &&
-		answer[0] == 'f' && ha_fault(fault, NULL, "%s leads now", take->backup.source);
+		answer[0] == 'f' &&
+		ha_fault(fault, NULL, "source standby %s was promoted during the backup", take->backup.source);
 }
 
 /* The warning is translated, but the path in it is not. */
@@ -179,7 +181,8 @@ tell_warnings(Take *take, FILE *output, bool bad_pages)
 		if (strchr(" 0123456789", line[0]) != NULL || ha_foreign_says(line, HA_FOREIGN_WAITS_FOR_CHECKPOINT) ||
 			strstr(told, line) != NULL)
 			continue;
-		ha_repository_say(take->repository, "backup %s: %s says: %s", take->backup.id, take->backup.source, line);
+		ha_repository_say(take->repository, "backup %s: message from %s: %s", take->backup.id, take->backup.source,
+						  line);
 		memcpy(told + strlen(told), line, strlen(line) + 1);
 		if (bad_pages)
 			note_bad_file(take, line);
@@ -211,7 +214,8 @@ watch_copy(Take *take, HaTask *task, const HaConninfo *conninfo, HaFault *fault)
 	ha_task_stop(task, SIGKILL, 0);
 	bad_pages = ha_foreign_says(task->end.tail, HA_FOREIGN_CHECKSUM_ERROR);
 	if (bad_pages)
-		snprintf(take->bad_pages, sizeof(take->bad_pages), "wrong checksums on %s:", take->backup.source);
+		snprintf(take->bad_pages, sizeof(take->bad_pages),
+				 "%.400s:", ha_path("wrong checksums on %s", take->backup.source).text);
 	if (output != NULL && (task->end.exit_code == 0 || bad_pages))
 		tell_warnings(take, output, bad_pages);
 	if (output != NULL)
@@ -288,7 +292,10 @@ gather(Take *take, HaFault *fault)
 	counted_bytes = 0;
 	ok = ok && ha_files_remove_tree(ha_path("%s/" ARRIVALS, path).text) && nftw(path, count_file, 16, FTW_PHYS) == 0;
 	take->backup.size_bytes = counted_bytes;
-	return ok || ha_fault(fault, NULL, "the copy has a link that leads out of it: was a tablespace created meanwhile?");
+	return ok ||
+		ha_fault(fault, NULL,
+				 "the copy contains an unexpected symbolic link or is unreadable; a tablespace may have "
+				 "been created during the backup");
 }
 
 /* By the clock that dates the commits. Ours will do when that server is gone. */
@@ -332,7 +339,7 @@ look_for_wal(Take *take, bool *there, HaFault *fault)
 	if (ok && backup->tli <= wal.line->tli[wal.line->count - 1])
 	{
 		ok = ha_backup_is_on(take->repository, take->folder, backup, &wal) ||
-			ha_fault(fault, NULL, "it ends in WAL that a failover has discarded");
+			ha_fault(fault, NULL, "the backup ends in WAL that a failover discarded");
 		end = ok ? ha_scan_run(&scan, backup->start_lsn, fault) : HA_WAL_DAMAGED;
 	}
 	*there = end == HA_WAL_STOPPED;
@@ -350,7 +357,8 @@ look_for_wal(Take *take, bool *there, HaFault *fault)
 	}
 	ha_wal_folder_close(&wal);
 	ha_wal_folder_close(&own);
-	return ok && (end != HA_WAL_DAMAGED || ha_fault_prefix(fault, "the received WAL does not go on from its end: "));
+	return ok &&
+		(end != HA_WAL_DAMAGED || ha_fault_prefix(fault, "%s: ", "could not read the WAL up to the end of the backup"));
 }
 
 /*
@@ -368,7 +376,8 @@ await_wal(Take *take, HaFault *fault)
 		HaUs waited_us = ha_clock_now().mono_us - began_us;
 
 		if (waited_us > WAL_US)
-			return ha_fault(fault, NULL, "the WAL up to its end was not received in %s", ha_moment_length(WAL_US).text);
+			return ha_fault(fault, NULL, "timed out after %s waiting for the WAL up to the end of the backup",
+							ha_moment_length(WAL_US).text);
 		if (!ha_process_pause(TURN_US + waited_us / 4))
 			return ha_fault_lasting(fault, NULL, "the backup server was stopped");
 	}
@@ -411,7 +420,7 @@ try_source(Take *take, HaFault *fault)
 		!ha_backup_await_source(take->server, &take->source, take->fresh, fault) || !look_at_source(take, fault))
 		return false;
 	ha_repository_say(take->repository, "backup %s: copying %s from %s", take->backup.id,
-					  take->parent != NULL ? "what has changed" : "all", take->backup.source);
+					  take->parent != NULL ? "changed data" : "all data", take->backup.source);
 	if (!copy(take, fault))
 	{
 		take->plain = true;
@@ -423,7 +432,7 @@ try_source(Take *take, HaFault *fault)
 		check(take, fault);
 	fault->lasting = ha_process_interrupted();
 	if (ok && take->parent != NULL && take->backup.tli != take->parent->tli)
-		return ha_fault(fault, NULL, "the timeline has changed");
+		return ha_fault(fault, NULL, "the timeline has changed since the parent backup");
 	return ok;
 }
 
@@ -437,7 +446,9 @@ try_sources(Take *take, HaFault *fault)
 		if (try_source(take, fault) || fault->lasting)
 			return !fault->lasting;
 		ha_repository_say(take->repository, "backup %s: %s: %s", take->backup.id,
-						  tries == 1 ? "tried again after a checkpoint" : "it will be a full one", fault->text);
+						  tries == 1 ? "incremental backup failed, retrying after a checkpoint" :
+									   "incremental backup failed again, starting a full backup",
+						  fault->text);
 		take->fresh = true; /* a standby refuses when it has had no restartpoint since the parent */
 		take->parent = tries == 1 ? take->parent : NULL;
 	}
@@ -446,7 +457,9 @@ try_sources(Take *take, HaFault *fault)
 		leader_tried = leader_tried || take->source.leads;
 		if (leader_tried && take->bad_pages[0] != '\0')
 		{
-			ha_repository_say(take->repository, "backup %s: no member gave a sound copy; keeping one with %s",
+			ha_repository_say(take->repository,
+							  "backup %s: could not get an undamaged copy from any member; keeping a copy "
+							  "with %s",
 							  take->backup.id, take->bad_pages);
 			take->accepts_bad_pages = true;
 			return try_source(take, fault);
@@ -454,7 +467,7 @@ try_sources(Take *take, HaFault *fault)
 		if (fault->lasting || tries == HA_MEMBERS_MAX || (tries >= TRIES && leader_tried) ||
 			take->backup.source[0] == '\0')
 			return false;
-		ha_repository_say(take->repository, "the backup from %s was given up: %s", take->backup.source, fault->text);
+		ha_repository_say(take->repository, "backup from %s failed, retrying: %s", take->backup.source, fault->text);
 		snprintf(take->source.tried + strlen(take->source.tried),
 				 sizeof(take->source.tried) - strlen(take->source.tried), "%s,", take->backup.source);
 	}
@@ -514,7 +527,7 @@ ha_backup_take(const HaBackupServer *server, const HaBackup *parent, bool fresh)
 		ha_repository_say(repository, "backup %s is good: %s in %s", backup->id,
 						  ha_moment_size(backup->size_bytes).text, ha_moment_length(backup->took_us).text);
 	else
-		ha_repository_say(repository, "backup %s has failed: %s", backup->id, backup->reason);
+		ha_repository_say(repository, "backup %s failed: %s", backup->id, backup->reason);
 	return ok;
 }
 
@@ -549,7 +562,7 @@ ask_for_source(const HaBackupServer *server, HaBackupSource *source, bool *expec
 	*expected = ha_pgconn_is_true(result, 0, 3);
 	PQclear(result);
 	return (source->member.port != 0 && ha_name_valid(source->name)) ||
-		ha_fault(fault, NULL, "no member can be copied");
+		ha_fault(fault, NULL, "no member is available as a backup source");
 }
 
 /* Just after a failover there is no leader, or no standby follows it yet. */
@@ -595,7 +608,7 @@ ha_backup_await_source(const HaBackupServer *server, const HaBackupSource *sourc
 			return true;
 		until_us = replayed != before ? ha_clock_now().mono_us + CATCH_UP_US : until_us;
 		if (ha_clock_now().mono_us > until_us || !ha_process_pause(AGAIN_US))
-			return ha_fault(fault, NULL, "its replay stands still");
+			return ha_fault(fault, NULL, "WAL replay on the source standby is not advancing");
 	}
 	return false;
 }

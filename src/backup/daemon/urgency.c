@@ -8,11 +8,12 @@
 
 #define NOTE "remedies"
 
-static const HaUrgency no_backup = {"no_backup", "there is no backup"};
+static const HaUrgency no_backup = {"no_backup", "there is no usable full backup"};
 static const HaUrgency damaged = {"damaged", "the newest backup is damaged"};
 static const HaUrgency tablespaces_changed = {"tablespaces", "the tablespaces have changed"};
-static const HaUrgency drill_blocked = {"drill", "a tablespace was created, which keeps drills from replaying the WAL"};
-static const HaUrgency hole = {"hole", "the WAL after the newest backup has a hole"};
+static const HaUrgency drill_blocked =
+	{"drill", "a tablespace was created after the newest backup, so drills cannot replay the WAL"};
+static const HaUrgency hole = {"hole", "the WAL after the newest backup has a gap"};
 
 const HaUrgency *
 ha_backup_urgency(const HaBackupServer *server, const HaCatalog *catalog)

@@ -254,10 +254,11 @@ follow(const HaBackupServer *server, HaBackupMember leader, const HaLine *line, 
 		(fork.wal.line == NULL || fork.other_from != 0 || fork.wal.line->count != line->count ||
 		 !ha_windows_descends(line, fork.wal.line)))
 		ok = (fork.bytes != NULL && put_aside(&fork) && write_history(&fork, tli, history)) ||
-			ha_fault(fault, NULL, "\"%s\" can't be written: %s", fork.wal.path.text, strerror(errno));
+			ha_fault(fault, NULL, "could not write \"%s\": %s", fork.wal.path.text, strerror(errno));
 	if (fork.from != 0)
 		ha_repository_say(repository,
-						  "WAL from " HA_LSN_FORMAT " on is not the cluster's any more: put aside in \"%s\"",
+						  "WAL from " HA_LSN_FORMAT " onward is no longer part of the cluster's history; moved it "
+						  "to \"%s\"",
 						  HA_LSN_ARGS(fork.from), fork.aside.text);
 	ha_wal_folder_close(&fork.wal);
 	free(fork.bytes);
@@ -283,7 +284,7 @@ ha_backup_fetch_history(const HaBackupServer *server, HaBackupMember leader, HaT
 	history = ha_pgconn_text(result, 0, 1);
 	if (ha_windows_parse_line(history, tli, line))
 		return history;
-	ha_fault(fault, NULL, "the history of timeline %u is not understood", (unsigned) tli);
+	ha_fault(fault, NULL, "could not parse the history file of timeline %u", (unsigned) tli);
 	return NULL;
 }
 
@@ -316,7 +317,7 @@ mend_slot(const HaBackupServer *server, HaBackupMember leader, HaFault *fault)
 	HaLsn lsn = ha_backup_lsn_of(text);
 
 	if (lsn == 0 && ok)
-		ha_fault(fault, NULL, "the slot " HA_LOGIN_BACKUP " keeps no WAL");
+		ha_fault(fault, NULL, "replication slot \"%s\" does not reserve any WAL", HA_LOGIN_BACKUP);
 	return lsn;
 }
 
@@ -330,10 +331,10 @@ skip_hole(const HaWalFolder *wal, HaLsn from, HaLsn to, HaFault *fault)
 
 	if (!ha_files_write(ha_repository_path(wal->repository, "notes/lost-%016" PRIX64, to).text, "", 0, 0600) ||
 		!ha_files_write(path.text, "", 0, 0600))
-		return ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+		return ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
 	ha_repository_say(wal->repository,
-					  "there is a hole from " HA_LSN_FORMAT " to " HA_LSN_FORMAT
-					  ": the cluster has removed that WAL, and nothing after it can be restored before the next backup",
+					  "WAL is missing from " HA_LSN_FORMAT " to " HA_LSN_FORMAT ", because the cluster has already "
+					  "removed it; no point between this gap and the next backup can be restored",
 					  HA_LSN_ARGS(from), HA_LSN_ARGS(to));
 	return true;
 }

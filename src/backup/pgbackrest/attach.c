@@ -25,10 +25,11 @@ ha_pgbackrest_configure(HaRepository *repository, const HaStanzaOptions *options
 
 	if (name != NULL &&
 		(name[0] == '\0' || strlen(name) >= sizeof(stanza->name) || name[strspn(name, NAME_CHARACTERS)] != '\0'))
-		return ha_fault(fault, NULL, "a stanza's name has 1 to 63 letters, digits, dots, - or _");
+		return ha_fault(fault, NULL, "a stanza name must have 1 to 63 characters: letters, digits, dots, - or _");
 	if (name != NULL && repository->system_id != 0 && strcmp(name, stanza->name) != 0)
-		return ha_fault(fault, "name a new directory", "\"%s\" belongs to %s%s", repository->directory,
-						stanza->name[0] != '\0' ? "the stanza " : "the built-in engine", stanza->name);
+		return ha_fault(fault, "specify a new directory with --dir", "repository \"%s\" is already set up for %s%s",
+						repository->directory, stanza->name[0] != '\0' ? "the stanza " : "the built-in engine",
+						stanza->name);
 	if (name != NULL)
 		snprintf(stanza->name, sizeof(stanza->name), "%s", name);
 	if (stanza->name[0] == '\0')
@@ -135,10 +136,10 @@ ha_pgbackrest_open(HaRepository *repository, const char *directory, const HaStan
 		!ha_pgbackrest_configure(repository, options, fault))
 		return false;
 	if (ha_repository_has_stanza(repository) && geteuid() == 0)
-		return ha_fault(fault, "run it as the user who owns the backups",
-						"root would leave files that the backup server cannot read");
+		return ha_fault(fault, "run the command as the user who owns the backups",
+						"cannot run as root, because the backup server could not read the files that root creates");
 	if (options->timeline != 0 && !ha_repository_has_stanza(repository))
-		return ha_fault(fault, "--aside reaches WAL that a failover has discarded",
+		return ha_fault(fault, "use --aside to access WAL that a failover discarded",
 						"--timeline needs a pgBackRest stanza: this repository holds only the cluster's history");
 	repository->timeline = (HaTli) options->timeline;
 	if (repository->system_id != 0)

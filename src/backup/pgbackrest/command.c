@@ -51,14 +51,14 @@ explain(const HaTask *task, const char *command, const char *said, HaFault *faul
 	if (ha_process_interrupted())
 		ha_fault(fault, NULL, "interrupted");
 	else if (task->end.timed_out)
-		ha_fault(fault, NULL, "pgbackrest %s did not end within %s: is its storage reachable?", command,
+		ha_fault(fault, NULL, "pgbackrest %s timed out after %s; check that its storage is reachable", command,
 				 ha_moment_length(task->child.took_us).text);
 	else if (code == NOT_INSTALLED)
-		ha_fault(fault, "install it, or add its directory to PATH", "the program pgbackrest was not found");
+		ha_fault(fault, "install pgBackRest, or add its directory to PATH", "the program pgbackrest was not found");
 	else
 		ha_fault(fault, NULL, "pgbackrest %s failed: %s", command,
 				 code == NOT_ARCHIVED ? "the file is not in the archive" :
-					 code < 0		  ? "it was killed" :
+					 code < 0		  ? "the process was killed" :
 										cause);
 	fault->lasting = code == NOT_ARCHIVED || code == CHECKSUM_ERROR || code == FORMAT_ERROR || code == FILE_MISSING ||
 		code == CRYPTO_ERROR || (code == FILE_READ_ERROR && ha_foreign_says(said, HA_FOREIGN_PGBACKREST_DAMAGED));

@@ -38,7 +38,7 @@ run_info(const HaRepository *repository, const char *option, HaFault *fault)
 	all = json_loads(text, JSON_DISABLE_EOF_CHECK, NULL);
 	info = json_incref(json_array_get(all, 0));
 	if (info == NULL)
-		ha_fault(fault, NULL, "the output of pgbackrest info is not understood");
+		ha_fault(fault, NULL, "could not parse the output of pgbackrest info");
 	json_decref(all);
 	free(text);
 	return info;
@@ -54,14 +54,14 @@ check_info(const HaRepository *repository, const json_t *info, HaFault *fault)
 
 	ha_pgbackrest_error(ha_json_text(json_object_get(repo, "status"), "message"), cause, sizeof(cause));
 	if (status == STATUS_NO_PATH || status == STATUS_NO_DATA)
-		return ha_fault(fault, "check its name and the repository's path, or run pgbackrest stanza-create",
+		return ha_fault(fault, "check the stanza name and the repository path, or run pgbackrest stanza-create",
 						"pgBackRest's repository has no stanza \"%s\"", repository->stanza.name);
 	if (system_id == 0 || status == STATUS_OTHER)
-		return ha_fault(fault, NULL, "pgBackRest cannot read the stanza \"%s\": %s", repository->stanza.name, cause);
+		return ha_fault(fault, NULL, "pgBackRest could not read the stanza \"%s\": %s", repository->stanza.name, cause);
 	return repository->system_id == 0 || repository->system_id == system_id ||
-		ha_fault(fault, "give each cluster its own stanza; after pg_upgrade, run pgbackrest stanza-upgrade",
-				 "the stanza \"%s\" belongs to another cluster: its system identifier is %" PRIu64 ", not %" PRIu64,
-				 repository->stanza.name, system_id, repository->system_id);
+		ha_fault(fault, "use a separate stanza for each cluster; after pg_upgrade, run pgbackrest stanza-upgrade",
+				 "the stanza \"%s\" belongs to another cluster: its system identifier is %llu, not %llu",
+				 repository->stanza.name, (unsigned long long) system_id, (unsigned long long) repository->system_id);
 }
 
 json_t *

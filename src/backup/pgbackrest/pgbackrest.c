@@ -61,7 +61,7 @@ ha_pgbackrest_back_up(const HaRepository *repository, HaBackup *backup, HaFault 
 	ok = ha_pgbackrest_succeeds(repository, arguments, HA_PGBACKREST_COPY_US, fault);
 	if (!ok && ha_foreign_says(fault->text, HA_FOREIGN_PGBACKREST_NO_STANDBY))
 	{
-		ha_repository_say(repository, "no standby answers: copying the leader");
+		ha_repository_say(repository, "pgBackRest could not reach a standby; backing up from the leader");
 		*fault = (HaFault){.text = ""};
 		arguments[2] = "--no-backup-standby";
 		ok = ha_pgbackrest_succeeds(repository, arguments, HA_PGBACKREST_COPY_US, fault);
@@ -93,11 +93,12 @@ ha_pgbackrest_verify(const HaCatalog *catalog, HaFault *fault)
 			continue;
 		backup.state = damaged ? HA_BACKUP_DAMAGED : HA_BACKUP_GOOD;
 		backup.checked_us = ha_clock_wall_us();
-		snprintf(backup.reason, sizeof(backup.reason), "%s", damaged ? "pgbackrest verify reports it as invalid" : "");
+		snprintf(backup.reason, sizeof(backup.reason), "%s",
+				 damaged ? "pgbackrest verify reports the backup as invalid" : "");
 		(void) ha_backup_write_note(catalog->repository, &backup, &(HaFault){0});
 	}
 	free(report);
 	return valid ||
-		ha_fault_lasting(fault, "run it with --log-level-console=info for the files",
-						 "pgbackrest verify has found damage");
+		ha_fault_lasting(fault, "run pgbackrest verify --log-level-console=info to list the damaged files",
+						 "pgbackrest verify found damage");
 }

@@ -18,7 +18,7 @@ ha_pgbackrest_error(const char *said, char *cause, size_t size)
 
 	if (ha_foreign_says(said, HA_FOREIGN_PGBACKREST_UNDECRYPTED))
 	{
-		snprintf(cause, size, "the repository cannot be decrypted: check the passphrase (cipher-pass) and cipher-type");
+		snprintf(cause, size, "could not decrypt the repository: check the passphrase (cipher-pass) and cipher-type");
 		return;
 	}
 	/* "unable to load ...:" has its reason on the next line; the sections of an HTTP error begin with stars. */

@@ -47,14 +47,14 @@ end_of_segment(const char *name)
 
 	ha_shmem_require();
 	if (!IsXLogFileName(name))
-		REFUSE("this is no name of a WAL segment");
+		REFUSE("invalid WAL segment name");
 	if (!ha_shmem_status(status) || !status->has_config ||
 		(RecoveryInProgress() && status->joined_term != status->term))
-		REFUSE("this server follows no leader");
+		REFUSE("this server is not following a leader");
 	XLogFromFileName(name, &tli, &number, wal_segment_size);
 	entry = ha_history_at(&status->config.history, (number + 1) * wal_segment_size);
 	if (entry == NULL || entry->tli != tli)
-		REFUSE("the segment %s is not of the cluster's history", name);
+		REFUSE("WAL segment %s is not part of the cluster's timeline history", name);
 	return (number + 1) * wal_segment_size;
 }
 
@@ -90,14 +90,14 @@ ha_api_seal_wal(PG_FUNCTION_ARGS)
 	bool ok;
 
 	if (RecoveryInProgress() || ha_gate_look(&view) != HA_GATE_OPEN || end > GetFlushRecPtr(NULL))
-		REFUSE("only the leader seals WAL, and only whole segments");
+		REFUSE("only the leader can sign WAL segments, and only complete segments");
 	bytes = ha_files_read(psprintf(XLOGDIR "/%s", name), wal_segment_size, &count);
 	if (bytes == NULL && errno != ENOENT)
 		ereport(ERROR, (errcode_for_file_access(), errmsg("could not read the segment %s: %m", name)));
 	ok = bytes == NULL || seal(name, bytes, count, mac);
 	free(bytes);
 	if (!ok)
-		REFUSE("the cluster's key can't be read");
+		REFUSE("could not read the cluster key");
 	if (count > 0 && end / wal_segment_size - 1 > XLogGetLastRemovedSegno()) /* it was not recycled meanwhile */
 		hex_encode((const char *) mac, sizeof(mac), hex);
 	PG_RETURN_TEXT_P(cstring_to_text(hex));
@@ -145,7 +145,7 @@ ha_api_take_wal(PG_FUNCTION_ARGS)
 	if (strlen(hex) == 2 * HA_MAC_BYTES)
 		hex_decode(hex, strlen(hex), (char *) given);
 	if (!seal(name, VARDATA_ANY(content), VARSIZE_ANY_EXHDR(content), mac) || !ha_mac_equal(mac, given))
-		REFUSE("the segment %s is not what a leader has sealed with the cluster's present key", name);
+		REFUSE("could not verify the signature of WAL segment %s with the current cluster key", name);
 	if (lends)
 	{
 		lend(name, content);
@@ -155,7 +155,7 @@ ha_api_take_wal(PG_FUNCTION_ARGS)
 		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write \"%s\": %m", temporary)));
 	durable_rename(temporary, psprintf(XLOGDIR "/%s", name), ERROR);
 	XLogArchiveForceDone(name);
-	ereport(LOG, (errmsg("pg_haops: the segment %s has come from the backup server", name)));
+	ereport(LOG, (errmsg("pg_haops: received WAL segment %s from the backup server", name)));
 	PG_RETURN_VOID();
 }
 

@@ -14,7 +14,8 @@ CREATE TABLE haops_internal.backup_server (
 	repository text, state text, reason text, since timestamptz, received_lsn pg_lsn, last_seen timestamptz,
 	free_bytes bigint, full_in_s real CHECK (full_in_s BETWEEN 0 AND 1e9), next_backup timestamptz,
 	next_drill timestamptz, archive_state text, archive_file text, archive_reason text, requests text[]);
-COMMENT ON TABLE haops_internal.backup_server IS 'source of haops.backup_server; last_seen is the canary of drills';
+COMMENT ON TABLE haops_internal.backup_server IS
+	'source of haops.backup_server; restore drills check last_seen in the restored data';
 
 CREATE TABLE haops_internal.backup (
 	backup text, kind text, parent text, state text, reason text, source text, started timestamptz,
@@ -47,55 +48,59 @@ CREATE VIEW haops.backup_server AS
 	FROM haops_internal.backup_server s, LATERAL (SELECT coalesce(pg_catalog.max(w.write_lsn), s.received_lsn)
 		FROM pg_catalog.pg_stat_replication w JOIN pg_catalog.pg_replication_slots l ON l.active_pid = w.pid
 		WHERE l.slot_name = 'haops_backup') AS r (lsn);
-COMMENT ON VIEW haops.backup_server IS 'the backup server, as it last reported; empty: there is none';
-COMMENT ON COLUMN haops.backup_server.repository IS 'its machine and directory';
+COMMENT ON VIEW haops.backup_server IS
+	'the last reported state of the backup server; empty if there is no backup server';
+COMMENT ON COLUMN haops.backup_server.repository IS 'host and directory of the repository';
 COMMENT ON COLUMN haops.backup_server.state IS
-'receiving; asking: no WAL arrives, retrying; full: the disk is full; silent: no report for a minute';
-COMMENT ON COLUMN haops.backup_server.reason IS 'why it receives no WAL, or cannot read its repository';
-COMMENT ON COLUMN haops.backup_server.since IS 'since when it is in this state';
-COMMENT ON COLUMN haops.backup_server.received_lsn IS 'end of the WAL that it has received';
-COMMENT ON COLUMN haops.backup_server.behind_bytes IS 'WAL of this server that it does not have yet';
-COMMENT ON COLUMN haops.backup_server.last_seen IS 'time of its last report';
+'receiving; asking: no WAL arrives, retrying; full: the disk is full; foreign: the servers belong to another '
+'cluster; silent: no report for a minute';
+COMMENT ON COLUMN haops.backup_server.reason IS 'why the backup server receives no WAL, or cannot use its repository';
+COMMENT ON COLUMN haops.backup_server.since IS 'when the backup server entered this state';
+COMMENT ON COLUMN haops.backup_server.received_lsn IS 'end of the WAL that the backup server has received';
+COMMENT ON COLUMN haops.backup_server.behind_bytes IS
+	'bytes of this server''s WAL that the backup server has not received yet';
+COMMENT ON COLUMN haops.backup_server.last_seen IS 'time of the backup server''s last report';
 COMMENT ON COLUMN haops.backup_server.free_bytes IS 'free space in the repository';
 COMMENT ON COLUMN haops.backup_server.full_in IS
-'when there will be no room for another full backup, at the recent rate of WAL and if nothing expires';
+'time until there is no space for another full backup, at the recent WAL rate and if nothing expires';
 COMMENT ON COLUMN haops.backup_server.next_backup IS 'when the next backup is due';
 COMMENT ON COLUMN haops.backup_server.next_drill IS 'when the next drill is due';
 COMMENT ON COLUMN haops.backup_server.archive_state IS
-'of the cluster''s own archive: readable, unreadable or differs; NULL: no --restore-command is given';
-COMMENT ON COLUMN haops.backup_server.archive_file IS 'the archived file that was tried last';
-COMMENT ON COLUMN haops.backup_server.archive_reason IS 'why it could not be read';
+'state of the cluster''s own WAL archive: readable, unreadable or differs; NULL without --restore-command';
+COMMENT ON COLUMN haops.backup_server.archive_file IS 'the archived WAL file that was checked last';
+COMMENT ON COLUMN haops.backup_server.archive_reason IS 'why the archived WAL file could not be read';
 
 CREATE VIEW haops.backups AS
 	SELECT backup, kind, parent, state, reason, source, started, duration_s * interval '1 s' AS duration, size_bytes,
 		timeline, start_lsn, end_lsn, checked, proven
 	FROM haops_internal.backup ORDER BY started DESC NULLS LAST;
-COMMENT ON VIEW haops.backups IS 'the backups in the repository and the last ones that failed, newest first';
+COMMENT ON VIEW haops.backups IS 'the backups in the repository and the most recent failed backups, newest first';
 COMMENT ON COLUMN haops.backups.backup IS 'name of the backup and of its directory';
 COMMENT ON COLUMN haops.backups.kind IS 'full or incremental';
-COMMENT ON COLUMN haops.backups.parent IS 'the backup on which an incremental one builds';
+COMMENT ON COLUMN haops.backups.parent IS 'the backup that an incremental backup is based on';
 COMMENT ON COLUMN haops.backups.state IS
 'copying, waiting, checking; good: verified; proven: a drill passed; unchecked, failed, damaged, behind_fork';
-COMMENT ON COLUMN haops.backups.reason IS 'why it cannot be used; of a good one, where it has damaged pages';
-COMMENT ON COLUMN haops.backups.source IS 'member from which it was copied';
+COMMENT ON COLUMN haops.backups.reason IS
+	'why the backup cannot be used; for a good backup, the files that have damaged pages';
+COMMENT ON COLUMN haops.backups.source IS 'member from which the backup was copied';
 COMMENT ON COLUMN haops.backups.started IS 'start time of the backup';
-COMMENT ON COLUMN haops.backups.duration IS 'how long it took, with its check';
-COMMENT ON COLUMN haops.backups.size_bytes IS 'its size in the repository';
-COMMENT ON COLUMN haops.backups.timeline IS 'timeline of its end';
+COMMENT ON COLUMN haops.backups.duration IS 'duration of the backup, including verification';
+COMMENT ON COLUMN haops.backups.size_bytes IS 'size of the backup in the repository';
+COMMENT ON COLUMN haops.backups.timeline IS 'timeline at the end of the backup';
 COMMENT ON COLUMN haops.backups.start_lsn IS 'start of the WAL that the backup needs';
-COMMENT ON COLUMN haops.backups.end_lsn IS 'first position to which it can be restored';
-COMMENT ON COLUMN haops.backups.checked IS 'when its files were last compared with its manifest';
+COMMENT ON COLUMN haops.backups.end_lsn IS 'earliest LSN to which the backup can be restored';
+COMMENT ON COLUMN haops.backups.checked IS 'when the backup''s files were last verified against its manifest';
 COMMENT ON COLUMN haops.backups.proven IS 'start time of the last successful drill of this backup';
 
 CREATE VIEW haops.restore_windows AS
 	SELECT * FROM haops_internal.restore_window ORDER BY from_lsn DESC;
 COMMENT ON VIEW haops.restore_windows IS
-'stretches of time to which the cluster can be restored, newest first; between two there is a hole';
-COMMENT ON COLUMN haops.restore_windows.from_time IS 'first moment that can be restored';
+'time ranges to which the cluster can be restored, newest first; the gaps between them cannot be restored';
+COMMENT ON COLUMN haops.restore_windows.from_time IS 'earliest time that can be restored';
 COMMENT ON COLUMN haops.restore_windows.to_time IS 'last commit that can be restored';
-COMMENT ON COLUMN haops.restore_windows.from_lsn IS 'first position';
-COMMENT ON COLUMN haops.restore_windows.to_lsn IS 'last position';
-COMMENT ON COLUMN haops.restore_windows.backup IS 'the backup with which it begins';
+COMMENT ON COLUMN haops.restore_windows.from_lsn IS 'earliest LSN that can be restored';
+COMMENT ON COLUMN haops.restore_windows.to_lsn IS 'latest LSN that can be restored';
+COMMENT ON COLUMN haops.restore_windows.backup IS 'the backup at which the window begins';
 COMMENT ON COLUMN haops.restore_windows.end_reason IS 'why the window ends; NULL: it covers all received WAL';
 
 -- ---- For operators ----
@@ -106,15 +111,15 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 BEGIN
 	IF kind NOT IN ('full', 'incremental', 'drill') THEN
-		RAISE EXCEPTION 'the backup server does no "%"', kind
-			USING ERRCODE = 'invalid_parameter_value', HINT = 'Ask for full, incremental or drill.';
+		RAISE EXCEPTION 'invalid request kind "%"', kind
+			USING ERRCODE = 'invalid_parameter_value', HINT = 'Specify full, incremental or drill.';
 	END IF;
 	UPDATE haops_internal.backup_server SET requests = array_remove(requests, kind) || kind;
 	IF NOT FOUND THEN
 		RAISE EXCEPTION 'this cluster has no backup server'
 			USING ERRCODE = 'object_not_in_prerequisite_state', HINT = 'Start one with "pg_haops backup-server".';
 	END IF;
-	RETURN format('the backup server learns of it with its next report: see haops.%s',
+	RETURN format('request queued; the backup server will receive it with its next report: see haops.%s',
 		CASE kind WHEN 'drill' THEN 'drills' ELSE 'backups' END);
 END
 $$;
@@ -129,25 +134,25 @@ AS $$
 	DELETE FROM haops_internal.restore_window;
 	DELETE FROM haops_internal.drill;
 	SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = 'haops_backup';
-	SELECT 'the cluster keeps no WAL for a backup server any more, and raises no alerts about one';
+	SELECT 'the cluster no longer keeps WAL for a backup server, and no longer raises backup alerts';
 $$;
 COMMENT ON FUNCTION haops.forget_backup_server() IS
-'drops the slot and the catalog of a backup server that has stopped for good; its backups are not touched';
+'drops the slot and the catalog of a permanently stopped backup server; its backups are not removed';
 
 -- ---- For the backup server ----
 
 CREATE FUNCTION haops_internal.seal_wal(name text) RETURNS text
 LANGUAGE C VOLATILE STRICT AS 'MODULE_PATHNAME', 'ha_api_seal_wal';
-COMMENT ON FUNCTION haops_internal.seal_wal(text) IS 'on the leader: proof that a segment is the cluster''s';
+COMMENT ON FUNCTION haops_internal.seal_wal(text) IS 'on the leader: signs a WAL segment with the cluster key';
 
 CREATE FUNCTION haops_internal.take_wal(name text, seal text, content bytea) RETURNS void
 LANGUAGE C VOLATILE STRICT AS 'MODULE_PATHNAME', 'ha_api_take_wal';
 COMMENT ON FUNCTION haops_internal.take_wal(text, text, bytea) IS
-'puts a sealed segment into pg_wal of a standby; the leader passes it on to a rewind';
+'stores a signed WAL segment in pg_wal of a standby; on the leader, offers it to a member that is being rewound';
 
 CREATE FUNCTION haops_internal.tell_drill(sentence text) RETURNS void
 LANGUAGE C VOLATILE STRICT AS 'MODULE_PATHNAME', 'ha_api_tell_drill';
-COMMENT ON FUNCTION haops_internal.tell_drill(text) IS 'makes an event of a drill that passed';
+COMMENT ON FUNCTION haops_internal.tell_drill(text) IS 'records an event for a restore drill that passed';
 
 -- Only rows that have changed are written. A drill is told at most every ten minutes: the log of events is short.
 CREATE FUNCTION haops_internal.backup_report(report json, OUT last_seen timestamptz, OUT requests text[])
@@ -185,7 +190,8 @@ BEGIN
 	END LOOP;
 END
 $$;
-COMMENT ON FUNCTION haops_internal.backup_report(json) IS 'replaces the catalog, and takes the requests away';
+COMMENT ON FUNCTION haops_internal.backup_report(json) IS
+	'replaces the backup catalog, and returns and clears the pending requests';
 
 GRANT SELECT ON haops.backup_server, haops.backups, haops.restore_windows TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops.backup_now(text), haops.forget_backup_server() TO haops_operator;

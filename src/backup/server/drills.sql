@@ -5,7 +5,8 @@ CREATE TABLE haops_internal.failover_drill (
 	verdict text CHECK (verdict IN ('passed', 'failed', 'not_tried')), reason varchar(2000), started timestamptz,
 	ended timestamptz, old_leader varchar(32), new_leader varchar(32), outage_ms int, lost_commits bigint,
 	commits bigint DEFAULT 0, seen timestamptz DEFAULT pg_catalog.now());
-COMMENT ON TABLE haops_internal.failover_drill IS 'source of haops.drills; a drill''s clients count commits up';
+COMMENT ON TABLE haops_internal.failover_drill IS
+	'source of haops.drills; the clients of a drill increment the column commits';
 
 CREATE VIEW haops.drills AS
 	SELECT drill, 'restore' AS kind, backup, target, verdict, reason, started, duration_s * interval '1 s' AS duration,
@@ -20,27 +21,30 @@ CREATE VIEW haops.drills AS
 	FROM haops_internal.failover_drill
 	ORDER BY started DESC;
 COMMENT ON VIEW haops.drills IS 'the last 100 restore drills and the last 100 failover drills, newest first';
-COMMENT ON COLUMN haops.drills.drill IS 'its name';
+COMMENT ON COLUMN haops.drills.drill IS 'name of the drill';
 COMMENT ON COLUMN haops.drills.kind IS 'restore; or the fault of a failover drill: switchover, kill, freeze, partition';
 COMMENT ON COLUMN haops.drills.backup IS 'the backup that was restored';
-COMMENT ON COLUMN haops.drills.target IS 'latest, or a moment';
+COMMENT ON COLUMN haops.drills.target IS 'restore target: latest, a time, an LSN or a name';
 COMMENT ON COLUMN haops.drills.verdict IS
 'passed; failed: the data or the service was not recovered; not_tried: the drill could not be run';
-COMMENT ON COLUMN haops.drills.reason IS 'why it did not pass';
+COMMENT ON COLUMN haops.drills.reason IS 'why the drill did not pass';
 COMMENT ON COLUMN haops.drills.started IS 'start time of the drill';
 COMMENT ON COLUMN haops.drills.duration IS 'total duration of the drill';
-COMMENT ON COLUMN haops.drills.copy IS 'time for copying, beside which the backup is verified';
+COMMENT ON COLUMN haops.drills.copy IS 'time for copying the backup; verification runs in parallel';
 COMMENT ON COLUMN haops.drills.verify IS 'time for verifying the backup';
-COMMENT ON COLUMN haops.drills.recover IS 'time for replaying WAL; with the copy, what a real restore takes';
-COMMENT ON COLUMN haops.drills.ask IS 'time for the canary, pg_amcheck and your questions';
-COMMENT ON COLUMN haops.drills.expected_lsn IS 'where the recovery had to end';
+COMMENT ON COLUMN haops.drills.recover IS 'time for replaying WAL; a real restore takes this time plus the copy time';
+COMMENT ON COLUMN haops.drills.ask IS
+	'time for checking the restored data: the status commit, amcheck and your checks in questions/';
+COMMENT ON COLUMN haops.drills.expected_lsn IS 'LSN at which recovery was expected to end';
 COMMENT ON COLUMN haops.drills.reached_lsn IS 'LSN at which recovery ended';
 COMMENT ON COLUMN haops.drills.newest_commit IS 'time of the last commit that was restored';
 COMMENT ON COLUMN haops.drills.isolation IS
-'namespaces: no network, and nothing to write to but the copy; settings: the kernel refused these';
-COMMENT ON COLUMN haops.drills.old_leader IS 'leader that the drill made fail';
+'namespaces: no network, and only the copy is writable; settings: namespaces were unavailable, so only PostgreSQL '
+'settings restricted the drill';
+COMMENT ON COLUMN haops.drills.old_leader IS 'leader on which the drill caused the fault';
 COMMENT ON COLUMN haops.drills.new_leader IS 'member that took over';
-COMMENT ON COLUMN haops.drills.outage IS 'longest time without a commit of the drill''s, up to the takeover';
+COMMENT ON COLUMN haops.drills.outage IS
+	'longest time in which the drill''s clients could not commit, up to the takeover';
 COMMENT ON COLUMN haops.drills.lost_commits IS
 'acknowledged commits of the drill''s clients that the new leader did not have';
 
@@ -63,11 +67,12 @@ BEGIN
 END
 $$;
 COMMENT ON FUNCTION haops_internal.drill_commit(text) IS
-'one commit of a drill''s client: the next number; NULL on a standby';
+'commits once for a drill client, and returns the commit count; NULL on a standby';
 
 CREATE FUNCTION haops_internal.tell_failover_drill(sentence text, passed boolean) RETURNS void
 LANGUAGE C VOLATILE STRICT AS 'MODULE_PATHNAME', 'ha_api_tell_failover_drill';
-COMMENT ON FUNCTION haops_internal.tell_failover_drill(text, boolean) IS 'makes an event of its result';
+COMMENT ON FUNCTION haops_internal.tell_failover_drill(text, boolean) IS
+	'records an event for the result of a failover drill';
 
 -- At most ten are told in ten minutes: the log of events is short.
 CREATE FUNCTION haops_internal.drill_record(name text, fault text, verdict text, reason text, old_leader text,
@@ -82,7 +87,8 @@ BEGIN
 	IF verdict = 'not_tried' AND EXISTS (SELECT FROM haops_internal.failover_drill d WHERE d.drill = name
 		OR d.ended IS NULL AND d.seen BETWEEN now() - interval '10 s' AND now() + interval '10 s')
 	THEN
-		RAISE EXCEPTION 'another drill is under way, or was a moment ago' USING ERRCODE = 'object_in_use';
+		RAISE EXCEPTION 'another failover drill is in progress, or was running a few seconds ago'
+			USING ERRCODE = 'object_in_use';
 	END IF;
 	DELETE FROM haops_internal.failover_drill d WHERE d.drill = name RETURNING d.started INTO began;
 	DELETE FROM haops_internal.failover_drill d
@@ -99,7 +105,7 @@ BEGIN
 END
 $$;
 COMMENT ON FUNCTION haops_internal.drill_record(text, text, text, text, text, text, bigint, bigint) IS
-'writes the row of a failover drill, and tells its result';
+'writes the row of a failover drill, and records its result as an event';
 
 GRANT SELECT ON haops.drills TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.drill_commit(text),
