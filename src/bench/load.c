@@ -48,11 +48,11 @@ lock(HaLoad *load, HaFault *fault)
 	result = ha_pgconn_query(ha_load_leader(load), HA_SQL(sql), fault);
 	ok = result != NULL &&
 		(ha_pgconn_is_true(result, 0, 0) ||
-		 ha_fault_lasting(fault, "pg_locks shows the session that holds the advisory lock " LOCK,
-						  "another load test runs")) &&
+		 ha_fault_lasting(fault, "check pg_locks for the session that holds the advisory lock " LOCK,
+						  "another load test is in progress")) &&
 		(ha_pgconn_is_true(result, 0, 1) ||
-		 ha_fault_lasting(fault, "specify that database with --dbname; the load runs in a separate one",
-						  "it needs the database of pg_haops.database"));
+		 ha_fault_lasting(fault, "specify that database with --dbname; the load itself runs in a separate database",
+						  "pg_haops bench must connect to the database named by pg_haops.database"));
 	PQclear(result);
 	return ok;
 }
@@ -76,7 +76,9 @@ drop_database(HaLoad *load, HaFault *fault)
 	if (answer[0] == '\0')
 		return ok;
 	if (answer[0] != 't')
-		return ha_fault_lasting(fault, "rename it", "there is a database " HA_LOAD_DATABASE " that is not ours");
+		return ha_fault_lasting(fault, "rename that database",
+								"database " HA_LOAD_DATABASE " already exists, and was not created by pg_haops "
+								"bench");
 	/* It waits for every process, also for an archive command that hangs, and keeps VACUUM from its work meanwhile. */
 	if (!execute(load, "SET statement_timeout = '60 s'", fault))
 		return false;
@@ -84,7 +86,9 @@ drop_database(HaLoad *load, HaFault *fault)
 	if (!execute(load, "DROP DATABASE " HA_LOAD_DATABASE " WITH (FORCE)", fault) &&
 		(!ha_fault_has_sqlstate(fault, HA_SQLSTATE_INSUFFICIENT_PRIVILEGE) ||
 		 !execute(load, "DROP DATABASE " HA_LOAD_DATABASE, fault)))
-		return ha_fault_prefix(fault, "it was not dropped (if by a timeout, the server's log says who held that up): ");
+		return ha_fault_prefix(fault,
+							   "could not drop the test database (after a timeout, see the server log for the "
+							   "blocking process): ");
 	return execute(load, "SET statement_timeout = 0", fault);
 }
 
@@ -153,9 +157,11 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 
 	if (ok && server == NULL)
 		return ha_fault(fault, "GRANT pg_monitor, pg_checkpoint to this role",
-						"this role would not see whether others work, or may make no checkpoint");
+						"this role lacks the privileges to see other sessions or to run CHECKPOINT");
 	if (server == NULL)
-		return ha_fault_prefix(fault, "it needs CREATE EXTENSION pg_haops, and the rights of pg_monitor: ");
+		return ha_fault_prefix(fault,
+							   "could not query the server (extension pg_haops and the privileges of pg_monitor "
+							   "are required): ");
 	load->lost_slots = (long) json_integer_value(json_object_get(server, "lost_slots"));
 	json_object_del(server, "lost_slots");
 	json_object_del(server, "free_connections");
@@ -164,12 +170,13 @@ may_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	if (load->on_standby &&
 		(load->standby = ha_pgconn_open(ha_pgconn_target(ha_path(STANDBY "%s", load->conninfo).text, CONNECT_US),
 										fault)) == NULL)
-		return ha_fault_prefix(fault, "no standby is among the hosts: ");
+		return ha_fault_prefix(fault, "could not connect to a standby among the hosts: ");
 	ha_load_watch_standbys(load);
 	room -= SPARE_CONNECTIONS;
 	if (clients_max > room)
 		return ha_fault(fault, "raise max_connections, or lower --clients",
-						"there is room for %ld clients, not for %ld", (long) room, clients_max);
+						"the server has free connections for only %ld clients, but the test needs %ld", (long) room,
+						clients_max);
 	return ha_load_is_safe(load, (double) load->scale * BYTES_A_SCALE, fault) && ha_load_is_alone(load, fault);
 }
 
@@ -205,13 +212,13 @@ ha_load_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	snprintf(load->folder, sizeof(load->folder), "%s/pg_haops-bench.XXXXXX", temporary != NULL ? temporary : "/tmp");
 	if (mkdtemp(load->folder) == NULL)
 	{
-		ha_fault(fault, NULL, "\"%s\" can't be made: %s", load->folder, strerror(errno));
+		ha_fault(fault, NULL, "could not create directory \"%s\": %s", load->folder, strerror(errno));
 		load->folder[0] = '\0';
 		return false;
 	}
 	snprintf(load->own, sizeof(load->own), "dbname=" HA_LOAD_DATABASE);
 	if (!ha_pgconn_add_server(load->own, sizeof(load->own), load->conn))
-		return ha_fault(fault, NULL, "the server's name is too long");
+		return ha_fault(fault, NULL, "the server's host name is too long");
 	load->has_database = true;
 	if (!execute(load,
 				 "CREATE DATABASE " HA_LOAD_DATABASE
@@ -248,7 +255,7 @@ ha_load_end(HaLoad *load, HaFault *fault)
 	ha_pgconn_close(load->standby);
 	for (int i = 0; i < HA_LOAD_WATCHED_MAX; i++)
 		ha_pgconn_close(load->watched[i].conn);
-	return ok || ha_fault_prefix(fault, "the database " HA_LOAD_DATABASE " is left, until the next test: ");
+	return ok || ha_fault_prefix(fault, "database " HA_LOAD_DATABASE " remains until the next test drops it: ");
 }
 
 /* ---- One run ---- */
@@ -324,12 +331,14 @@ read_logs(const HaLoad *load, const HaTask *task, int64_t began_us, HaLoadStep *
 	Window window = {from_us, from_us + load->measure_s * HA_SECOND_US, 0, 0, 0};
 
 	if (said(task, "initial connection time = ") * HA_US_PER_MS > (double) (from_us - began_us))
-		return ha_fault(fault, NULL, "its clients took longer to connect than the warm-up lasts");
+		return ha_fault(fault, NULL, "the clients took longer to connect than the warm-up lasts");
 	read_folder(load, &window, step);
 	if ((double) window.logged != said(task, "actually processed: "))
-		return ha_fault(fault, NULL, "pgbench's log lacks transactions: is the disk of TMPDIR full?");
+		return ha_fault(fault, NULL,
+						"transactions are missing from the pgbench log; check whether the disk of TMPDIR "
+						"is full");
 	if (window.inside == 0)
-		return ha_fault(fault, NULL, "no transaction has ended within the seconds that are measured");
+		return ha_fault(fault, NULL, "no transaction completed during the measurement period");
 	step->tps.value[step->tps.count++] = (double) window.inside / (double) load->measure_s;
 	return true;
 }
@@ -375,7 +384,7 @@ measure_outage(const HaLoad *load, int64_t began_us, int64_t failed_us, HaLoadSt
 				  rows < 0 || load->script != NULL ?
 					  json_null() :
 					  json_integer((double) window.logged > rows ? (json_int_t) window.logged - (json_int_t) rows : 0));
-	return !ha_fault(fault, NULL, "the leader has gone, refuses writes, or has ended the test's session");
+	return !ha_fault(fault, NULL, "the leader is unreachable, refuses writes, or terminated the test's session");
 }
 
 /* It has no warm-up of its own. */

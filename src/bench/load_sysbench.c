@@ -57,7 +57,7 @@ ha_load_sysbench_read(const HaLoad *load, const char *path, HaLoadStep *step, Ha
 		{
 			fclose(file);
 			ha_fault_clean(strtok_r(line, "\n", &(char *){NULL}));
-			return ha_fault(fault, NULL, "sysbench says: %s", line);
+			return ha_fault(fault, NULL, "sysbench failed: %s", line);
 		}
 		if (strchr(line, '|') != NULL && sscanf(line, "%lf", &ms) == 1)
 			ha_ladder_add_many(&step->latencies, (int64_t) (ms * 1000), strtoull(strrchr(line, ' ') + 1, NULL, 10));
@@ -69,9 +69,10 @@ ha_load_sysbench_read(const HaLoad *load, const char *path, HaLoadStep *step, Ha
 		fclose(file);
 	step->conflicts += (uint64_t) conflicts;
 	if (transactions <= 0)
-		return ha_fault(fault, NULL, "sysbench has reported no transaction");
+		return ha_fault(fault, NULL, "sysbench reported no transactions");
 	if (statements < (each - 0.5) * transactions || statements > (each + 0.5) * transactions + each * conflicts)
-		return ha_fault(fault, NULL, "it had %.1f statements a transaction, not %.0f", statements / transactions, each);
+		return ha_fault(fault, NULL, "sysbench ran %.1f statements per transaction, expected %.0f",
+						statements / transactions, each);
 	step->tps.value[step->tps.count++] = tps;
 	return true;
 }

@@ -28,7 +28,7 @@ ha_load_leader(const HaLoad *load)
 
 /* Half of what a slot may keep, and a tenth of each disk, stay untouched. One that is read may keep up. */
 static const char dangers[] =
-	"SELECT 'a slot has lost WAL' FROM pg_replication_slots WHERE wal_status = 'lost' HAVING count(*) > $2"
+	"SELECT 'a replication slot has lost WAL' FROM pg_replication_slots WHERE wal_status = 'lost' HAVING count(*) > $2"
 	" UNION ALL SELECT format('the slot %s would lose WAL', slot_name) FROM pg_replication_slots"
 	" WHERE restart_lsn IS NOT NULL"
 	" AND safe_wal_size - least($1::numeric, CASE WHEN active THEN pg_current_wal_lsn() - restart_lsn END)"
@@ -36,7 +36,8 @@ static const char dangers[] =
 	" UNION ALL SELECT format('the disk of %s has only %s left', path, pg_size_pretty(free_bytes)) FROM"
 	" haops.disk_space"
 	" WHERE free_bytes - $1::numeric < total_bytes / 10"
-	" UNION ALL SELECT 'the archive fails or hangs' FROM haops.wal_archiving WHERE state IN ('failing', 'no command')"
+	" UNION ALL SELECT 'WAL archiving is failing or stuck' FROM haops.wal_archiving"
+	" WHERE state IN ('failing', 'no command')"
 	" OR oldest_ready_age > '1 min' AND state <> 'off' AND (last_archived_at > now() - interval '1 min') IS NOT TRUE"
 	" LIMIT 1";
 
@@ -51,12 +52,12 @@ static const char dangers_there[] =
 	" FROM haops.disk_space WHERE free_bytes - $1::numeric < total_bytes / 10 LIMIT 1";
 
 static const char others[] =
-	"SELECT format('%s works in the database %s: say --force if that does not matter', usename, datname)"
+	"SELECT format('role %s is active in database %s; use --force to run the test anyway', usename, datname)"
 	" FROM pg_stat_activity WHERE backend_type = 'client backend' AND datname <> '" HA_LOAD_DATABASE "'"
 	" AND coalesce(usename, '') !~ '^haops_(replicator(_2)?|backup)$'"
 	" AND (usename, application_name) IS DISTINCT FROM (session_user, 'pg_haops bench')"
 	" AND (state <> 'idle' OR state_change > now() - interval '2 s')"
-	" UNION ALL SELECT format('the subscription %s takes changes: say --force if that does not matter', s.subname)"
+	" UNION ALL SELECT format('subscription %s is applying changes; use --force to run the test anyway', s.subname)"
 	" FROM pg_stat_subscription s JOIN pg_stat_activity a USING (pid) WHERE a.xact_start IS NOT NULL LIMIT 1";
 
 static bool
@@ -91,7 +92,7 @@ nobody_comes(HaLoad *load, HaFault *fault)
 	}
 	load->sessions = atol(answer);
 	return load->visits < VISITS_MAX ||
-		ha_fault(fault, NULL, "clients keep connecting to another database: say --force if that does not matter");
+		ha_fault(fault, NULL, "clients keep connecting to another database; use --force to run the test anyway");
 }
 
 void
@@ -151,7 +152,9 @@ standby_is_safe(const HaLoad *load, HaLoadWatched *standby, HaSql sql, HaFault *
 	ha_pgconn_close(standby->conn);
 	standby->conn = NULL;
 	return standby->slot[0] == '\0' || ++standby->misses <= MISSES_MAX ||
-		ha_fault(fault, NULL, "the standby of the slot %s takes WAL, but its slots and disks can't be seen: %s",
+		ha_fault(fault, NULL,
+				 "the standby of slot %s is receiving WAL, but its slots and disk space could not be "
+				 "checked: %s",
 				 standby->slot, why.text);
 }
 
@@ -267,7 +270,7 @@ ha_load_choose_server(HaLoad *load, HaFault *fault)
 	bool ok = ha_pgconn_value(ha_load_leader(load), HA_SQL("SELECT pg_current_wal_flush_lsn()"), lsn, sizeof(lsn),
 							  fault);
 	HaSql behind =
-		HA_SQL("SELECT 'the standby has not replayed the data within a minute' WHERE pg_last_wal_replay_lsn() < $1",
+		HA_SQL("SELECT 'the standby did not replay the test data within a minute' WHERE pg_last_wal_replay_lsn() < $1",
 			   lsn);
 
 	memcpy(load->loaded, load->own, sizeof(load->loaded));
@@ -280,7 +283,7 @@ ha_load_choose_server(HaLoad *load, HaFault *fault)
 	}
 	snprintf(load->loaded, sizeof(load->loaded), "dbname=" HA_LOAD_DATABASE);
 	return ha_pgconn_add_server(load->loaded, sizeof(load->loaded), load->standby) ||
-		ha_fault(fault, NULL, "the server's name is too long");
+		ha_fault(fault, NULL, "the server's host name is too long");
 }
 
 /* The rows of this run on the server of `conn`; -1 = unknown. */
