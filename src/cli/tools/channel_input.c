@@ -54,9 +54,9 @@ ha_channel_input_file(HaChannelFile *file, const char *path, HaFault *fault)
 	bool ok;
 
 	if (stream == NULL)
-		return ha_fault(fault, NULL, "\"%s\" can't be read: %s", path, strerror(errno));
+		return ha_fault(fault, NULL, "could not read \"%s\": %s", path, strerror(errno));
 	file->length = fread(file->bytes, 1, sizeof(file->bytes), stream);
-	ok = !ferror(stream) || ha_fault(fault, NULL, "\"%s\" can't be read: %s", path, strerror(errno));
+	ok = !ferror(stream) || ha_fault(fault, NULL, "could not read \"%s\": %s", path, strerror(errno));
 	if (stream != stdin)
 		(void) fclose(stream);
 	return ok && (file->length <= HA_CHANNEL_FILE_MAX || ha_fault(fault, NULL, "\"%s\" is too long", path));
@@ -99,9 +99,13 @@ ha_channel_input_word(HaChannelFile *file, char *word, HaFault *fault)
 	const char *wrong;
 
 	if (value == NULL || strchr(key, '/') != NULL)
-		return ha_fault(fault, NULL, "only KEY=VALUE may follow the name; the URL and the secret are asked for");
+		return ha_fault(fault, NULL,
+						"only KEY=VALUE arguments may follow the channel name; enter the URL and the "
+						"secret at the prompt");
 	if (is_secret(key, value) && value[0] != '@')
-		return ha_fault(fault, NULL, "other users can see a command line: give %s=@FILE, or leave it to the prompt",
+		return ha_fault(fault, NULL,
+						"secrets are not accepted as arguments, because other users can see a command "
+						"line: specify %s=@FILE, or enter the value at the prompt",
 						key);
 	if (is_secret(key, value))
 		return ha_channel_input_file(&input, value + 1, fault) && add_input(file, key, fault);
@@ -150,7 +154,7 @@ prompt(HaChannelFile *file, const char *key, const char *question, bool required
 	if (strspn(input.bytes, " \t\r") < input.length)
 		return add_input(file, key, fault);
 	return !required ||
-		ha_fault(fault, ha_path("type it at the prompt, or give %s=@FILE", key).text, "the %s is missing", key);
+		ha_fault(fault, ha_path("enter it at the prompt, or specify %s=@FILE", key).text, "the %s is missing", key);
 }
 
 static bool
@@ -169,7 +173,8 @@ infer_type(HaChannelFile *file, HaFault *fault)
 		if (sign != NULL && sign < given.url + strcspn(given.url, "?"))
 			return add_value(file, "type", signs[i][1], fault);
 	}
-	return ha_fault(fault, "add type=TYPE, one of:" HA_CHANNEL_TYPE_NAMES, "the URL does not tell the channel's type");
+	return ha_fault(fault, "add type=TYPE, one of:" HA_CHANNEL_TYPE_NAMES,
+					"could not determine the channel type from the URL");
 }
 
 bool

@@ -46,7 +46,7 @@ ha_channel_server_open(HaChannelServer *server, const HaReach *reach, const HaMe
 	else if (reply[0] != 't' && member != NULL)
 		ha_fault(fault, NULL, "%s runs an older pg_haops: see pg_haops upgrade", server->name);
 	else if (reply[0] != 't')
-		ha_fault(fault, "list pg_haops in shared_preload_libraries, and restart it",
+		ha_fault(fault, "add pg_haops to shared_preload_libraries, and restart the server",
 				 "the server has not loaded this version of pg_haops");
 	else if (request(server, "list", "", "", fault))
 	{
@@ -80,7 +80,8 @@ ha_channel_server_write(const HaChannelServer *server, const char *name, const H
 	if (!request(server, "pad", "", "", fault))
 		return false;
 	if (strlen(reply) < 2 * file->length)
-		return ha_fault(fault, NULL, "%s sent no pad to encrypt the file with", server->name);
+		return ha_fault(fault, NULL, "%s did not send a valid one-time key for encrypting the channel file",
+						server->name);
 	for (size_t i = 0; i < file->length; i++)
 		snprintf(data + 2 * i, 3, "%02x", (unsigned char) file->bytes[i] ^ byte_at(reply, i));
 	ha_secret_wipe(reply, sizeof(reply));

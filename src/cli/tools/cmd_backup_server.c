@@ -65,7 +65,9 @@ static const HaOption options[] =
 	 {"compress", HA_OPTION_FLAG, &order.compress, NULL, "compress backups in transit, for a slow network", 0, 0},
 	 HA_STANZA_OPTIONS(order.stanza),
 	 {"service", HA_OPTION_FLAG, &given.service, NULL,
-	  "as root: let systemd run it with these options, as\nthe owner of DIR, or else as " SERVICE_USER, 0, 0},
+	  "as root: run it as a systemd service with these\n"
+	  "options, as the owner of DIR or as " SERVICE_USER,
+	  0, 0},
 	 {"remove", HA_OPTION_FLAG, &given.remove, NULL, "remove this backup server from the cluster, and exit", 0, 0},
 	 {"programs", HA_OPTION_TEXT, &order.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
@@ -100,7 +102,8 @@ read_length(const char *option, const char *text, const char *otherwise, HaUs *u
 	}
 	if (ha_moment_parse_length(text != NULL ? text : otherwise, us) && *us >= LENGTH_MIN_US)
 		return true;
-	ha_command_misuse(&command, "--%s: \"%.40s\" is no length of time, such as 30s, 10min, 12h or 7d", option, text);
+	ha_command_misuse(&command, "--%s: \"%.40s\" is not a valid duration; specify for example 30s, 10min, 12h or 7d",
+					  option, text);
 	return false;
 }
 
@@ -116,9 +119,10 @@ read_order(void)
 												NULL;
 	order.at = order.at != NULL ? order.at : "Sun 01:00";
 	if (order.directory == NULL || order.key_file == NULL)
-		ha_command_misuse(&command, "--dir and --key are needed");
+		ha_command_misuse(&command, "--dir and --key are required");
 	else if (!ha_moment_parse_weekly(order.at, ha_clock_wall_us(), &ignored))
-		ha_command_misuse(&command, "--at: \"%.40s\" is not like 'Sun 01:00' or 01:00", order.at);
+		ha_command_misuse(&command, "--at: \"%.40s\" is not a valid time; specify for example 'Sun 01:00' or 01:00",
+						  order.at);
 	else if (order.drill_directory != NULL &&
 			 (order.drill_directory[0] != '/' || !ha_files_is_directory(order.drill_directory)))
 		ha_command_misuse(&command, "--drill-dir: \"%.200s\" is not the absolute path of a directory",
@@ -188,8 +192,8 @@ install_service(void)
 		return ha_command_fail(&command, &fault);
 	key_text = ha_files_read(key_file, HA_LOGIN_BACKUP_KEY_SIZE, &key_bytes);
 	if (key_text == NULL)
-		ha_fault(&fault, "pg_haops backup-key prints it on a member", "could not read the key file \"%s\": %s",
-				 key_file, strerror(errno));
+		ha_fault(&fault, "run pg_haops backup-key on a member, and save its output in that file",
+				 "could not read the key file \"%s\": %s", key_file, strerror(errno));
 	if (key_text == NULL || !ha_program_make_directory(&unit, SERVICE_HOME, &fault) ||
 		!ha_program_make_directory(&unit, order.directory, &fault))
 		return ha_command_fail(&command, &fault);
@@ -215,13 +219,16 @@ ha_cmd_backup_server(int argc, char **argv)
 		return HA_EXIT_USAGE;
 	unsetenv("PGPASSWORD"); /* libpq would prefer it to the file of passwords */
 	if (given.service)
-		return given.remove ? ha_command_misuse(&command, "pg_haops service --remove removes the service") :
-							  install_service();
+		return given.remove ?
+			ha_command_misuse(&command,
+							  "--service and --remove cannot be used together; to remove the service, run "
+							  "pg_haops service --remove") :
+			install_service();
 	ha_process_catch_signals();
 	if (!(given.remove ? ha_backup_remove : ha_backup_run)(&order, teller, &fault))
 		return ha_command_fail(&command, &fault);
 	if (given.remove)
-		ha_command_say("the cluster keeps no WAL for this backup server any more; the backups are still here");
+		ha_command_say("the cluster no longer keeps WAL for this backup server; the backups were not removed");
 	return HA_EXIT_OK;
 }
 
@@ -229,7 +236,7 @@ ha_cmd_backup_server(int argc, char **argv)
 
 static const HaOption key_options[] =
 	{{"data", HA_OPTION_TEXT, &given.places.data, "DIR", "data directory of a member on this machine", 0, 0},
-	 {"key", HA_OPTION_TEXT, &given.places.key, "FILE", "or the cluster's key file", 0, 0},
+	 {"key", HA_OPTION_TEXT, &given.places.key, "FILE", "the cluster's key file, instead of --data", 0, 0},
 	 {"config", HA_OPTION_TEXT, &given.places.config, "DIR", "directory of postgresql.conf, if not the data directory",
 	  0, 0},
 	 {"programs", HA_OPTION_TEXT, &given.places.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
@@ -262,7 +269,7 @@ ha_cmd_backup_key(int argc, char **argv)
 		  (ha_machine_become_owner(&given.places, &fault) && ha_local_look(&local, &given.places, &fault))) &&
 		ha_local_read_key(given.places.data == NULL ? given.places.key : local.key_file, &key, &fault) &&
 		((ha_login_backup_key(&key, text) && fputs(text, stdout) >= 0 && fflush(stdout) == 0) ||
-		 ha_fault(&fault, NULL, "the key can't be written"));
+		 ha_fault(&fault, NULL, "could not write the key to standard output"));
 	ha_key_wipe(&key);
 	ha_mac_wipe(text, sizeof(text));
 	return ok ? HA_EXIT_OK : ha_command_fail(&key_command, &fault);

@@ -38,7 +38,7 @@ static const HaOption options[] =
 	{{"dir", HA_OPTION_TEXT, &given.directory, "DIR", "the repository", 0, 0},
 	 {"json", HA_OPTION_FLAG, &given.json, NULL, "print JSON", 0, 0},
 	 {"verify", HA_OPTION_FLAG, &given.verify, NULL, "first read and check all backups and all WAL", 0, 0},
-	 {"commits", HA_OPTION_TEXT, &given.commits, "TIME", "instead, list the commits from this time on", 0, 0},
+	 {"commits", HA_OPTION_TEXT, &given.commits, "TIME", "list the commits since this time, not the backups", 0, 0},
 	 {"aside", HA_OPTION_TEXT, &given.aside, "NAME", "use the WAL that was set aside in aside/NAME", 0, 0},
 	 {"until", HA_OPTION_TEXT, &given.until, "TIME", "list commits up to this time", 0, 0},
 	 HA_STANZA_OPTIONS(given.stanza),
@@ -48,7 +48,7 @@ static const HaOption options[] =
 
 static const HaCommand command = {"backups", "--dir DIR [OPTION]...",
 								  "Shows the backups, the times that can be restored, and the last drills. Exit\n"
-								  "code 3: the newest WAL can't be restored, or a backup is damaged.",
+								  "code 3: the newest WAL cannot be restored, or a backup is damaged.",
 								  options, false};
 
 /* ---- The catalog ---- */
@@ -264,9 +264,10 @@ list_commits(const HaCatalog *catalog, HaFault *fault)
 	if (listing.until_us < listing.from_us)
 		return ha_fault(fault, NULL, "--until is before --commits");
 	if (ha_repository_has_stanza(catalog->repository))
-		ha_command_say("only archived commits are listed; pg_switch_wal() archives the newest");
+		ha_command_say("only archived commits are listed; run pg_switch_wal() to archive the newest commits");
 	if (listing.from_us < from->ended_us)
-		ha_command_say("nothing before %s can be restored, or is listed for sure", ha_moment_text(from->ended_us).text);
+		ha_command_say("nothing before %s can be restored, and earlier commits may be missing from this list",
+					   ha_moment_text(from->ended_us).text);
 	if (listing.from_us > ha_clock_wall_us())
 		ha_command_say("%s is in the future", ha_moment_text(listing.from_us).text);
 	listing.until = ha_plan_horizon(catalog, from->end_lsn, listing.until_us);
@@ -288,7 +289,7 @@ ha_cmd_backups(int argc, char **argv)
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
 	if (given.directory == NULL || (given.until != NULL && given.commits == NULL))
-		return ha_command_misuse(&command, given.directory == NULL ? "--dir is needed" : "--until needs --commits");
+		return ha_command_misuse(&command, given.directory == NULL ? "--dir is required" : "--until needs --commits");
 	ok = ha_pgbackrest_open(&repository, given.directory, &given.stanza, given.programs, ha_command_teller(), &fault) &&
 		ha_repository_look_aside(&repository, given.aside, &fault);
 	if (ok && (given.verify || given.commits != NULL))
@@ -345,7 +346,7 @@ ha_cmd_drill(int argc, char **argv)
 	if (!ha_command_read(&drill_command, argc, argv, &operand, &code))
 		return code;
 	if (given.directory == NULL)
-		return ha_command_misuse(&drill_command, "--dir is needed, or --fault for a failover drill");
+		return ha_command_misuse(&drill_command, "specify --dir for a restore drill, or --fault for a failover drill");
 	if (drill.directory != NULL && (drill.directory[0] != '/' || !ha_files_is_directory(drill.directory)))
 		return ha_command_misuse(&drill_command, "--drill-dir is not the absolute path of a directory");
 	drill.target = drill.target != NULL ? drill.target : "latest";

@@ -46,7 +46,7 @@ static struct
 
 static const HaOption options[] =
 	{{"host", HA_OPTION_TEXT, &given.libpq[0], "HOSTS", "all members, comma-separated; default: as psql", 0, 0},
-	 {"port", HA_OPTION_TEXT, &given.libpq[1], "PORTS", "their ports", 0, 0},
+	 {"port", HA_OPTION_TEXT, &given.libpq[1], "PORTS", "ports of the hosts, comma-separated", 0, 0},
 	 {"username", HA_OPTION_TEXT, &given.libpq[2], "NAME", "role with CREATEDB, pg_monitor and pg_checkpoint", 0, 0},
 	 {"dbname", HA_OPTION_TEXT, &given.libpq[3], "NAME", "database named by pg_haops.database (postgres)", 0, 0},
 	 {"clients", HA_OPTION_TEXT, &given.clients, "LIST", "clients in each step (10,20,40,60,80,100)", 0, 0},
@@ -56,7 +56,7 @@ static const HaOption options[] =
 	 {"scale", HA_OPTION_NUMBER, &load.scale, "N", "pgbench scale factor; 15 MB per unit (100)", 1, 100000},
 	 {"script", HA_OPTION_TEXT, &load.script, "FILE", "custom pgbench script", 0, 0},
 	 {"sysbench", HA_OPTION_FLAG, &load.sysbench, NULL, "use sysbench's oltp_read_write", 0, 0},
-	 {"standby", HA_OPTION_FLAG, &load.on_standby, NULL, "only read, on the first standby of --host", 0, 0},
+	 {"standby", HA_OPTION_FLAG, &load.on_standby, NULL, "run a read-only load on the first standby of --host", 0, 0},
 	 {"output", HA_OPTION_TEXT, &given.output, "FILE", "save the result as JSON, if it is valid", 0, 0},
 	 {"baseline", HA_OPTION_TEXT, &given.baseline, "FILE", "compare with a saved result", 0, 0},
 	 {"json", HA_OPTION_FLAG, &given.json, NULL, "print JSON", 0, 0},
@@ -241,13 +241,13 @@ print_causes(const HaLoadStep *step)
 static void
 print_outage(const json_t *outage)
 {
-	printf("it went in second %.1f of the run; ", number(outage, "at_s"));
+	printf("the leader became unavailable %.1f s into the run; ", number(outage, "at_s"));
 	if (json_is_null(json_object_get(outage, "seconds")))
-		printf("no host took writes within a minute\n");
+		printf("no host accepted writes within a minute\n");
 	else
-		printf("writes were taken again after %.2f s\n", number(outage, "seconds"));
+		printf("writes resumed after %.2f s\n", number(outage, "seconds"));
 	if (!json_is_null(json_object_get(outage, "lost_transactions")))
-		printf("acknowledged transactions that are lost: %.0f\n", number(outage, "lost_transactions"));
+		printf("acknowledged transactions lost: %.0f\n", number(outage, "lost_transactions"));
 }
 
 static void
@@ -264,7 +264,7 @@ print_result(const json_t *result, double best, bool whole)
 			   ha_ladder_rank(&step->tps, 1), ha_ladder_percentile_ms(&step->latencies, 0.5),
 			   ha_ladder_percentile_ms(&step->latencies, 0.95), ha_ladder_percentile_ms(&step->latencies, 0.99),
 			   best > 0 ? (int) (BAR_COLUMNS * ha_ladder_rank(&step->tps, 0.5) / best + 0.5) : 0, "##############");
-	printf("\n%7s %11s %9s  %-30s %s\n", "clients", "WAL", "conflicts", "what clients did most", "greatest lag");
+	printf("\n%7s %11s %9s  %-30s %s\n", "clients", "WAL", "conflicts", "top wait event", "maximum lag");
 	for (int i = 0; i < step_count; i++)
 		print_causes(&steps[i]);
 	printf("\n");
@@ -276,9 +276,9 @@ print_result(const json_t *result, double best, bool whole)
 			print_outage(steps[i].outage);
 	}
 	if (json_is_integer(json_object_get(result, "knee_clients")))
-		printf("the knee is at %.0f clients: more of them add hardly any throughput\n", number(result, "knee_clients"));
+		printf("throughput levels off at %.0f clients: more clients add very little\n", number(result, "knee_clients"));
 	else if (whole)
-		printf("no knee was found: the limit may lie beyond the last step\n");
+		printf("throughput did not level off: the limit may be beyond the last step\n");
 	if (comparison == NULL)
 		return;
 	fputs(json_string_value(json_object_get(comparison, "verdict")), stdout);
@@ -289,7 +289,8 @@ print_result(const json_t *result, double best, bool whole)
 	putchar('\n');
 	for (size_t i = 0; (value = json_array_get(json_object_get(comparison, "steps_against"), i)) != NULL; i++)
 		printf("with %.0f clients: %+.1f %%\n", number(value, "clients"), number(value, "percent"));
-	json_object_foreach(json_object_get(comparison, "settings_differ"), name, value) printf("%s differs\n", name);
+	json_object_foreach(json_object_get(comparison, "settings_differ"), name, value)
+		printf("%s differs from the baseline\n", name);
 }
 
 /* ---- The test ---- */
@@ -362,7 +363,7 @@ conclude(json_t *result, const json_t *baseline, bool whole)
 		printf("\n");
 	if (given.output == NULL || !whole || keep(result, given.output))
 		return whole;
-	ha_command_say("\"%s\" can't be written: %s", given.output, strerror(errno));
+	ha_command_say("could not write \"%s\": %s", given.output, strerror(errno));
 	return false;
 }
 
@@ -377,8 +378,9 @@ run(json_t *result, const json_t *baseline)
 	if (given.baseline != NULL && !json_equal(json_object_get(baseline, "ladder"), json_object_get(result, "ladder")))
 		return ha_command_misuse(&command,
 								 baseline == NULL ?
-									 "--baseline can't be read as JSON" :
-									 "--baseline is no result of a test with these steps, seconds, scale and load");
+									 "could not read the --baseline file as JSON" :
+									 "the --baseline file is not the result of a test with the same --clients, "
+									 "--seconds, --scale, --sysbench and --standby");
 	whole = ha_pgdata_find_programs(given.programs, load.programs, &fault) && climb(result, &fault);
 	if (!ha_load_end(&load, &later))
 		ha_command_warn(&later);
@@ -403,18 +405,22 @@ ha_cmd_bench(int argc, char **argv)
 		return code;
 	given.clients = given.clients != NULL ? given.clients : "10,20,40,60,80,100";
 	if (!read_steps())
-		return ha_command_misuse(&command, "--clients takes up to %d growing numbers, with commas", STEPS_MAX);
+		return ha_command_misuse(&command, "--clients must be a comma-separated list of up to %d increasing numbers",
+								 STEPS_MAX);
 	if (load.sysbench && load.script != NULL)
-		return ha_command_misuse(&command, "--script is for pgbench");
+		return ha_command_misuse(&command, "--script and --sysbench cannot be used together");
 	if (load.script != NULL && access(load.script, R_OK) != 0)
-		return ha_command_misuse(&command, "\"%s\" can't be read: %s", load.script, strerror(errno));
+		return ha_command_misuse(&command, "could not read \"%s\": %s", load.script, strerror(errno));
 	folder = ha_path("%s", given.output != NULL ? given.output : "");
 	if (given.output != NULL && access(dirname(folder.text), W_OK) != 0)
-		return ha_command_misuse(&command, "\"%s\" can't be written: %s", given.output, strerror(errno));
+		return ha_command_misuse(&command, "could not write \"%s\": %s", given.output, strerror(errno));
 	if (given.output != NULL && ha_files_is_directory(given.output))
 		return ha_command_misuse(&command, "\"%s\" is a directory", given.output);
 	if (given.output != NULL && holds_something_else(given.output))
-		return ha_command_misuse(&command, "\"%s\" is no result of pg_haops bench: name another file", given.output);
+		return ha_command_misuse(&command,
+								 "\"%s\" exists and is not a result file of pg_haops bench; specify another file "
+								 "with --output",
+								 given.output);
 	setenv("PGDATABASE", "postgres", 0);
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 	{

@@ -32,10 +32,10 @@ static const HaOption options[] =
 static const HaCommand command = {"channel",
 								  "WHAT [OPTION]...",
 								  "  add NAME [KEY=VALUE]...  installs a channel on every node, and tests it\n"
-								  "  list                     each node's channels; exit code 3 if any is amiss\n"
+								  "  list                     lists each node's channels; exit code 3 on a problem\n"
 								  "  test NAME                sends a test message from every node\n"
-								  "  copy NAME                gives the channel to the nodes that lack it\n"
-								  "  remove NAME              removes it from every node\n"
+								  "  copy NAME                copies the channel to the nodes that lack it\n"
+								  "  remove NAME              removes the channel from every node\n"
 								  "The keys are those of a channel file, such as language=zh. add asks for the URL\n"
 								  "and other secrets, or reads them from files: url=@FILE secret=@FILE.\n"
 								  "It also works on a server without a cluster.",
@@ -74,7 +74,7 @@ open_servers(bool changes, HaFault *fault)
 	const HaMember *first;
 
 	if (reach.is_standalone && of_member != NULL)
-		return ha_fault(fault, "leave out --member", "this server is not in a cluster");
+		return ha_fault(fault, "omit --member", "this server is not in a cluster");
 	if (reach.is_standalone)
 	{
 		count = ha_channel_server_open(&server[0], &reach, NULL, fault);
@@ -88,15 +88,16 @@ open_servers(bool changes, HaFault *fault)
 	open_member(first);
 	if (of_member != NULL && count == 0)
 		return first != NULL &&
-			ha_fault(fault, NULL, absent > 0 ? "%s does not answer" : "%s is a witness, which has no channels",
+			ha_fault(fault, NULL,
+					 absent > 0 ? "could not access the channels of %s" : "%s is a witness, which has no channels",
 					 of_member);
 	for (uint32_t i = 0; (changes || of_member == NULL) && i < status.config.member_count; i++)
 		if (&status.config.member[i] != first)
 			open_member(&status.config.member[i]);
 	if (count > 0 && absent > 0 && changes && !force)
-		return ha_fault(fault, "try again later, or give --force to change the others now",
-						"nothing was changed, because not every node can be changed");
-	return count > 0 || ha_fault(fault, NULL, "no node answers");
+		return ha_fault(fault, "try again later, or use --force to change the other nodes now",
+						"nothing was changed, because the channels of some nodes could not be accessed");
+	return count > 0 || ha_fault(fault, NULL, "could not access the channels of any node");
 }
 
 static bool
@@ -201,11 +202,11 @@ can_install(const char *name, HaFault *fault)
 		for (const char *c = server[i].list; *c != '\0'; c++)
 			channels += *c == '\n';
 		if (!held[i].exists && channels >= HA_CHANNELS_MAX)
-			return ha_fault(fault, "remove one first", "%s already has %d channels, the maximum", server[i].name,
-							channels);
+			return ha_fault(fault, "remove a channel first, with pg_haops channel remove",
+							"%s already has %d channels, the maximum", server[i].name, channels);
 		if (held[i].exists && !replace && !same(&held[i], &wanted))
-			return ha_fault(fault, "give --replace to overwrite it", "%s has a different channel %s", server[i].name,
-							name);
+			return ha_fault(fault, "use --replace to overwrite it",
+							"%s already has a channel %s with different settings", server[i].name, name);
 	}
 	return true;
 }
@@ -224,7 +225,7 @@ try_out(const char *name, HaFault *fault)
 	undone = ha_channel_server_write(&server[0], name, &held[0], &(HaFault){0});
 	snprintf(fault->hint, sizeof(fault->hint), "%s",
 			 undone ? "nothing was changed; correct the channel, or install it anyway with --no-test" :
-					  "only that node has the new file: see pg_haops channel list");
+					  "only this node has the new channel file; check with pg_haops channel list");
 	return false;
 }
 
@@ -307,15 +308,17 @@ read_words(const char *verb, int words, char **word)
 	HaFault fault = {0};
 
 	if (named ? words == 0 || (words > 1 && !adds) : words > 0 || strcmp(verb, "list") != 0)
-		return ha_command_misuse(&command, "say add NAME, list, test NAME, copy NAME or remove NAME");
+		return ha_command_misuse(&command, "specify one of: add NAME, list, test NAME, copy NAME, remove NAME");
 	if (named && !ha_channel_is_name(word[0]))
-		return ha_command_misuse(&command, "a channel's name has up to 31 of a-z 0-9 _ -");
+		return ha_command_misuse(&command, "a channel name must have 1 to 31 characters from a-z 0-9 _ -");
 	if (of_member != NULL && (adds || removes))
-		return ha_command_misuse(&command, "--member goes with list, test and copy: every node needs every channel");
+		return ha_command_misuse(&command,
+								 "--member can be used only with list, test and copy, because every node needs "
+								 "every channel");
 	if (as_json && named)
-		return ha_command_misuse(&command, "--json goes with list");
+		return ha_command_misuse(&command, "--json can be used only with list");
 	if (from_file != NULL && !adds)
-		return ha_command_misuse(&command, "--file goes with add");
+		return ha_command_misuse(&command, "--file can be used only with add");
 	if (from_file != NULL && !ha_channel_input_file(&wanted, from_file, &fault))
 		return ha_command_fail(&command, &fault);
 	for (int i = 1; i < words; i++)

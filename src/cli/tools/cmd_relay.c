@@ -14,7 +14,7 @@ static const HaOption options[] = {HA_ETCD_OPTIONS_AND_END(given)};
 
 static const HaCommand command = {"relay",
 								  "STATE_DIRECTORY [OPTION]...",
-								  "Talks to etcd for a server, which starts this program itself.",
+								  "Internal command: connects a PostgreSQL server to etcd. The server starts it.",
 								  options,
 								  false,
 								  1};
@@ -29,7 +29,7 @@ ha_cmd_relay(int argc, char **argv)
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
 	if (fstat(STDIN_FILENO, &input) != 0 || !S_ISSOCK(input.st_mode))
-		return ha_command_misuse(&command, "only a server runs this command");
+		return ha_command_misuse(&command, "this command is internal: only a PostgreSQL server can start it");
 	(void) ha_etcd_options_settle(&given);
 	ha_relay_run(STDIN_FILENO, &given, argv[operand]);
 	return HA_EXIT_OK;

@@ -37,7 +37,7 @@ static struct
 
 static const HaOption options[] =
 	{{"output", HA_OPTION_TEXT, &given.output, "FILE", "output file; default: standard output", 0, 0},
-	 {"format", HA_OPTION_TEXT, &given.format, "WHICH", "html, markdown or json; default: by the file's name", 0, 0},
+	 {"format", HA_OPTION_TEXT, &given.format, "WHICH", "html, markdown or json; default: by file extension", 0, 0},
 	 {"language", HA_OPTION_TEXT, &given.language, "WHICH", "en (default) or zh", 0, 0},
 	 {"database", HA_OPTION_TEXT, &given.database, "NAME", "inspect only this database; default: all", 0, 0},
 	 {"from", HA_OPTION_TEXT, &given.from, "TIME",
@@ -47,7 +47,9 @@ static const HaOption options[] =
 	 {"send", HA_OPTION_TEXT, &given.send, "FILE",
 	  "channel file: send the verdict to that channel;\na mail channel gets the whole report", 0, 0},
 	 {"on-leader", HA_OPTION_FLAG, &given.on_leader, NULL,
-	  "do nothing unless this machine's member leads: for\na timer on every node", 0, 0},
+	  "do nothing if another member is the leader; use\n"
+	  "this for a timer that runs on every node",
+	  0, 0},
 	 HA_REACH_OPTIONS(given.reach),
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
@@ -76,7 +78,7 @@ read_previous(HaFault *fault)
 								  json_loads(kept != NULL ? kept + strlen(KEPT) : text, JSON_DISABLE_EOF_CHECK, NULL);
 	if (previous == NULL || (json_object_size(previous) > 0 && json_object_get(previous, "findings") == NULL))
 	{
-		ha_fault(fault, "name another file", "\"%s\" is no report of pg_haops, or can't be read", path);
+		ha_fault(fault, "specify another file", "\"%s\" is not a pg_haops report, or could not be read", path);
 		json_decref(previous);
 		previous = NULL;
 	}
@@ -91,7 +93,7 @@ keep_unsent(const char *answer)
 	HaPath path = ha_path("%s.unsent", given.output != NULL ? given.output : "");
 
 	if (given.output != NULL && ha_files_write(path.text, answer, strlen(answer), 0600))
-		ha_command_say("the report is kept in \"%s\"", path.text);
+		ha_command_say("the unsent report was saved in \"%s\"", path.text);
 	return false;
 }
 
@@ -112,8 +114,8 @@ deliver(const json_t *all, HaFault *fault)
 	if (ok &&
 		(given.output != NULL ? !ha_files_write(given.output, answer, strlen(answer), 0600) :
 								given.send == NULL && (fputs(answer, stdout) < 0 || fflush(stdout) != 0)))
-		ok = ha_fault(fault, NULL, "the report can't be written to %s: %s",
-					  given.output != NULL ? given.output : "the standard output", strerror(errno));
+		ok = ha_fault(fault, NULL, "could not write the report to %s: %s",
+					  given.output != NULL ? given.output : "standard output", strerror(errno));
 	json_decref(brief);
 	return ok;
 }
@@ -192,11 +194,13 @@ ha_cmd_report(int argc, char **argv)
 	given.format = given.format != NULL ? given.format : format_of(given.output);
 	given.language = given.language != NULL ? given.language : "en";
 	if (strcmp(given.format, "html") != 0 && strcmp(given.format, "markdown") != 0 && strcmp(given.format, "json") != 0)
-		return ha_command_misuse(&command, "--format is html, markdown or json");
+		return ha_command_misuse(&command, "--format must be html, markdown or json");
 	if (strcmp(given.language, "en") != 0 && strcmp(given.language, "zh") != 0)
-		return ha_command_misuse(&command, "--language is en or zh");
+		return ha_command_misuse(&command, "--language must be en or zh");
 	if (given.on_leader && given.reach.through != NULL)
-		return ha_command_misuse(&command, "--on-leader goes with the member of this machine, not with --through");
+		return ha_command_misuse(&command,
+								 "--on-leader cannot be used with --through, because it applies to the member on "
+								 "this machine");
 	if (given.to != NULL && given.from == NULL)
 		return ha_command_misuse(&command, "--to needs --from");
 	if (given.from != NULL && !ha_report_period_parse(given.from, given.to, ha_clock_wall_us(), &period, &fault))

@@ -51,10 +51,12 @@ static HaRestore restore;
 static const HaOption options[] =
 	{{"dir", HA_OPTION_TEXT, &given.directory, "DIR", "the repository", 0, 0},
 	 {"to", HA_OPTION_TEXT, &given.to, "TARGET",
-	  "latest; a time, as '2026-12-24 18:30:00+08'; an LSN;\nthe name of a restore point or of a backup", 0, 0},
-	 {"data", HA_OPTION_TEXT, &given.data, "DIR", "the new data directory; missing or empty", 0, 0},
+	  "latest, a time such as '2026-12-24 18:30:00+08', an\n"
+	  "LSN, or the name of a restore point or backup",
+	  0, 0},
+	 {"data", HA_OPTION_TEXT, &given.data, "DIR", "the new data directory; must be empty if it exists", 0, 0},
 	 {"tablespaces", HA_OPTION_TEXT, &given.tablespaces, "DIR", "directory for tablespaces (DIR.tablespaces)", 0, 0},
-	 {"location", HA_OPTION_LIST, &given.locations, "DIR", "allow WAL replay to create a tablespace there", 0, 0},
+	 {"location", HA_OPTION_LIST, &given.locations, "DIR", "allow WAL replay to create a tablespace in DIR", 0, 0},
 	 {"aside", HA_OPTION_TEXT, &given.aside, "NAME", "use the WAL that was set aside in aside/NAME", 0, 0},
 	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "check the WAL and show the plan only", 0, 0},
 	 {"table", HA_OPTION_TEXT, &given.table, "SCHEMA.TABLE",
@@ -73,8 +75,8 @@ static const HaOption options[] =
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"restore", "--dir DIR --to TARGET --data DIR [OPTION]...",
-								  "Restores a backup, replays WAL up to the target, and checks that it got there.\n"
-								  "The cluster is not touched, and need not exist any more.",
+								  "Restores a backup, replays WAL up to the target, and verifies that the target\n"
+								  "was reached. The original cluster is not changed, and does not need to exist.",
 								  options, true};
 
 /* What create would refuse must not be found out after hours. */
@@ -87,16 +89,18 @@ check_given(bool operands)
 	uint16_t port;
 
 	if (given.directory == NULL || given.to == NULL || (given.data == NULL && !given.dry_run))
-		ha_command_misuse(&command, "--dir, --to and --data are needed");
+		ha_command_misuse(&command, "--dir, --to and --data are required");
 	else if (given.as_cluster && (given.name == NULL || given.address == NULL || given.peer == NULL))
 		ha_command_misuse(&command, "--as-cluster needs --name, --address and --peer");
 	else if (!given.as_cluster && member)
-		ha_command_misuse(&command, "--name, --address, --peer, --cluster and what follows -- are for --as-cluster");
+		ha_command_misuse(&command, "--name, --address, --peer, --cluster and options after -- require --as-cluster");
 	else if ((given.as_cluster && given.table != NULL) || (given.database != NULL && given.table == NULL))
-		ha_command_misuse(&command, "--database needs --table, and that excludes --as-cluster");
+		ha_command_misuse(&command, "--database requires --table, and --table cannot be used with --as-cluster");
 	else if (given.as_cluster &&
 			 (!ha_name_valid(given.name) || (given.cluster != NULL && !ha_name_valid(given.cluster))))
-		ha_command_misuse(&command, "a name has 1 to 31 letters, digits, - or _, and does not begin with -");
+		ha_command_misuse(&command,
+						  "--name and --cluster must have 1 to 31 letters, digits, - or _, and must not "
+						  "begin with -");
 	else
 		return !given.as_cluster ||
 			(ha_reach_address(&command, "peer", given.peer, 0, host, &port) &&
@@ -129,12 +133,13 @@ tell_plan(const HaPlan *plan)
 		(double) wal_bytes / rate_of(plan->catalog, "wal_bytes", "recover_s", REPLAY_RATE);
 
 	if (plan->past_end)
-		ha_command_say("the repository has no commit after %s: this is --to latest", given.to);
+		ha_command_say("the repository has no commit after %s, so the result is the same as with --to latest",
+					   given.to);
 	ha_command_say("plan: backup %s (%s), then %s of WAL; about %s", plan->backup->id,
 				   ha_moment_size(ha_plan_bytes(plan)).text, ha_moment_size(wal_bytes).text,
 				   ha_moment_length((HaUs) (seconds * HA_SECOND_US)).text);
 	if (plan->backup->doubt != NULL)
-		ha_command_say("warning: the last drill of this backup has failed: %s", plan->backup->doubt);
+		ha_command_say("warning: the last drill of this backup failed: %s", plan->backup->doubt);
 	if (plan->backup->bad_pages[0] != '\0')
 		ha_command_say("warning: this backup has damaged pages: %s", plan->backup->bad_pages);
 	if (ha_repository_has_stanza(&repository) && (plan->past_end || strcmp(given.to, "latest") == 0))
@@ -146,15 +151,15 @@ tell_plan(const HaPlan *plan)
 	else
 		ha_command_say("up to " HA_LSN_FORMAT "; no commit since the backup", HA_LSN_ARGS(plan->expected_lsn));
 	for (int i = 0; i < plan->tablespace_count && i < HA_PLAN_TABLESPACES_MAX; i++)
-		ha_command_say("a tablespace is created on the way, in \"%s\"", plan->tablespace[i]);
+		ha_command_say("WAL replay will create a tablespace in \"%s\"", plan->tablespace[i]);
 }
 
 static bool
 is_free(const char *path, HaFault *fault)
 {
 	return ha_files_is_empty(path) ||
-		ha_fault(fault, "name a new directory: a restore overwrites nothing", "\"%s\" can't be used: %s", path,
-				 strerror(errno));
+		ha_fault(fault, "specify a new or empty directory; a restore never overwrites files",
+				 "cannot use directory \"%s\": %s", path, strerror(errno));
 }
 
 static bool
@@ -165,7 +170,7 @@ claim_places(HaFault *fault)
 	if (!ha_private_claim(given.data, fault))
 		return false;
 	if (realpath(given.data, restore.data.text) == NULL || getcwd(here, sizeof(here)) == NULL)
-		return ha_fault(fault, NULL, "\"%s\" can't be opened: %s", given.data, strerror(errno));
+		return ha_fault(fault, NULL, "could not open directory \"%s\": %s", given.data, strerror(errno));
 	restore.tablespaces = given.tablespaces == NULL ? ha_path("%s.tablespaces", restore.data.text) :
 		given.tablespaces[0] == '/'					? ha_path("%s", given.tablespaces) :
 													  ha_path("%s/%s", here, given.tablespaces);
@@ -181,8 +186,8 @@ is_here(const char *address, HaFault *fault)
 	uint16_t port = 1;
 
 	return !ha_address_split(address, host, &port) || !ha_address_is_foreign(host, 0) ||
-		ha_fault(fault, "the new member runs here: give this machine's addresses", "%s is no address of this machine",
-				 host);
+		ha_fault(fault, "specify addresses of this machine, because the new member will run on it",
+				 "%s is not an address of this machine", host);
 }
 
 static int
@@ -210,8 +215,10 @@ create_cluster(int count, char **more)
 	code = ha_cmd_create_restored(used, (char **) argv);
 	if (code != HA_EXIT_OK)
 		ha_command_say(ha_files_exists(ha_path("%s/" HA_LOCAL_FOLDER, restore.data.text).text) ?
-						   "the restore is complete, and the cluster is made: go on with pg_haops status --data" :
-						   "the restore itself is complete: go on with pg_haops create --data");
+						   "the restore is complete and the cluster was created; check it with pg_haops status "
+						   "--data DIR" :
+						   "the restore is complete, but the cluster was not created; continue with pg_haops "
+						   "create --data DIR");
 	else
 		ha_command_say("the new cluster has a new key, and needs a backup server with a new directory");
 	return code;
@@ -238,7 +245,7 @@ carry_out(HaPlan *plan, HaFault *fault)
 		(given.table != NULL ? ha_restore_print_table(&restore, given.table, given.database, fault) :
 							   ha_restore_finish(&restore, fault));
 	if (!ok && fault->lasting && restore.recover_us != 0)
-		ha_command_say("\"%s\" is kept to be looked at: it is not the data that was asked for", restore.data.text);
+		ha_command_say("\"%s\" was kept for inspection, but it does not contain the requested data", restore.data.text);
 	else if (!ok || given.table != NULL)
 	{
 		ha_files_empty(restore.tablespaces.text);
@@ -322,6 +329,6 @@ ha_cmd_restore(int argc, char **argv)
 		return ha_command_fail(&command, &fault);
 	if (given.dry_run || given.table != NULL)
 		return HA_EXIT_OK;
-	ha_command_say("\"%s\" is a stopped server of its own, with archive_mode off", given.data);
+	ha_command_say("\"%s\" is restored as a standalone server; it is stopped, and archive_mode is off", given.data);
 	return given.as_cluster ? create_cluster(argc - operand, argv + operand) : HA_EXIT_OK;
 }

@@ -36,7 +36,7 @@ typedef struct Attempt
 	HaChannel channel;
 } Attempt;
 
-static const HaCommand command = {"send", "", "Sends notifications for a server, which starts this program itself.",
+static const HaCommand command = {"send", "", "Internal command: sends notifications. The PostgreSQL server starts it.",
 								  (const HaOption[]){{NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}}, false};
 
 /* Two for each channel: a request of a dropped channel may still be running. */
@@ -159,7 +159,7 @@ fill_in(HaNotificationBatch *batch, const HaNotifierRequest *request, const HaCa
 		of_events(batch, request, context);
 	else if (!ha_message_read(request->json, request->json_bytes, context->language, batch, why, sizeof(why)))
 	{
-		snprintf(reason, size, "the message can't be read: %s", why);
+		snprintf(reason, size, "could not parse the message: %s", why);
 		return false;
 	}
 	memcpy(batch->channel, request->channel, sizeof(batch->channel));
@@ -219,7 +219,8 @@ begin_request(const HaNotifierRequest *request, HaNotifierAnswer *answer)
 {
 	Attempt *attempt = free_attempt();
 	HaChannel channel;
-	HaFault fault = {.text = "there are no descriptors"};
+	HaFault fault = {.text = "could not start sending: too many requests in progress, or out of memory or file "
+							 "descriptors"};
 
 	answer->verdict = HA_VERDICT_BROKEN;
 	answer->told = HA_NOTIFICATIONS_MAX;
@@ -286,8 +287,8 @@ serve(Attempt *attempt)
 		size_t length = strlen(answer.reason);
 
 		answer.verdict = HA_VERDICT_PLAIN;
-		snprintf(answer.reason + length, sizeof(answer.reason) - length,
-				 "; check that the group allows the mentions in \"at\"");
+		snprintf(answer.reason + length, sizeof(answer.reason) - length, "; %s",
+				 "check that the group allows the mentions in \"at\"");
 	}
 	ha_channel_wipe(&attempt->channel);
 	return answer_with(&answer);
@@ -320,7 +321,7 @@ ha_cmd_send(int argc, char **argv)
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
 	if (getsockopt(STDIN_FILENO, SOL_SOCKET, SO_TYPE, &type, &size) != 0 || type != SOCK_SEQPACKET)
-		return ha_command_misuse(&command, "only a server can start this command");
+		return ha_command_misuse(&command, "this command is internal: only a PostgreSQL server can start it");
 	signal(SIGPIPE, SIG_IGN);
 	while (goes_on && take_requests())
 	{

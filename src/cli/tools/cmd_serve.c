@@ -19,9 +19,10 @@ static bool describe;
 static const HaOption options[] = {{"describe", HA_OPTION_FLAG, &describe, NULL, "list the metrics, in Markdown", 0, 0},
 								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
-static const HaCommand command =
-	{"serve", "[--describe]", "Answers HTTP requests for a server, which starts it when pg_haops.web_address is set.",
-	 options, false};
+static const HaCommand command = {"serve", "[--describe]",
+								  "Internal command: answers HTTP requests. The PostgreSQL server starts it when\n"
+								  "pg_haops.web_address is set.",
+								  options, false};
 
 int
 ha_cmd_serve(int argc, char **argv)
@@ -46,7 +47,8 @@ ha_cmd_serve(int argc, char **argv)
 	board = ha_board_open(STDIN_FILENO);
 	if (board == NULL)
 		return ha_command_misuse(&command,
-								 "only a server with the same build of pg_haops can start it; run pg_haops upgrade");
+								 "only a PostgreSQL server with the same build of pg_haops can start this command; "
+								 "run pg_haops upgrade");
 	signal(SIGPIPE, SIG_IGN);
 	ha_web_run(board, &fault);
 	fprintf(stderr, "%s\n", fault.text);

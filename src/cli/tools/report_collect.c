@@ -70,7 +70,8 @@ parse(const char *answer)
 static json_t *
 no_answer(const HaMember *member)
 {
-	return json_pack("{ss ss ss}", "member", member->name, "code", "report.no_answer", "error", "it gives no answer");
+	return json_pack("{ss ss ss}", "member", member->name, "code", "report.no_answer", "error",
+					 "the member did not respond");
 }
 
 static Extension
@@ -149,7 +150,7 @@ choose_database(HaReportSource *source, const HaDatabase *databases, HaFault *fa
 	snprintf(source->database, sizeof(source->database), "%s", name);
 	if (extension == EXTENSION_MISSING)
 		ha_fault(fault, ha_path("run CREATE EXTENSION pg_haops in \"%s\"", source->home).text,
-				 "database \"%s\" lacks the extension pg_haops", name);
+				 "extension pg_haops is not installed in database \"%s\"", name);
 	return extension;
 }
 
@@ -182,7 +183,7 @@ ask_members(HaReportSource *source, json_t *previous, json_t *parts, HaFault *fa
 		json_array_append_new(parts, part != NULL ? part : no_answer(member));
 		if (part == NULL)
 		{
-			ha_command_say("%s is not checked: %s", member->name, fault->text);
+			ha_command_say("could not check %s: %s", member->name, fault->text);
 			source->silent |= ha_set_of(member->id);
 			continue;
 		}
@@ -195,7 +196,7 @@ ask_members(HaReportSource *source, json_t *previous, json_t *parts, HaFault *fa
 		}
 	}
 	if (of_writer == NULL)
-		ha_fault(fault, "the lines above say why", "no member has answered in \"%s\"", source->database);
+		ha_fault(fault, "see the errors above", "could not check database \"%s\" on any member", source->database);
 	return of_writer;
 }
 
@@ -292,7 +293,7 @@ describe_database(const HaReportSource *source, const HaDatabase *database, json
 	if (extension == EXTENSION_MISSING || extension == EXTENSION_OUTDATED)
 		return json_pack("{ss ss}", "name", database->label, "code",
 						 extension == EXTENSION_MISSING ? "report.not_watched" : "report.outdated");
-	ha_command_say("database %s is not checked: %s", database->label, fault.text);
+	ha_command_say("could not check database %s: %s", database->label, fault.text);
 	return json_pack("{ss ss}", "name", database->label, "code",
 					 ha_fault_has_sqlstate(&fault, HA_SQLSTATE_INSUFFICIENT_PRIVILEGE) ? "report.no_connect" :
 																						 "report.database_failed");

@@ -25,7 +25,7 @@ read_channel(const char *path, HaChannel *channel, HaFault *fault)
 	int length = (int) strlen(file) - (int) strlen(".conf");
 
 	if (length <= 0 || strcmp(file + length, ".conf") != 0)
-		return ha_fault(fault, "see docs/alerting.md", "--send takes the file of a channel, NAME.conf");
+		return ha_fault(fault, "see docs/alerting.md", "--send requires a channel file named NAME.conf");
 	return ha_channel_read(ha_path("%.*s.", (int) (file - path), path).text, ha_path("%.*s", length, file).text,
 						   channel, fault);
 }
@@ -99,7 +99,7 @@ ha_report_send(const char *path, const json_t *report, bool chinese, const char 
 	ha_card_of_batch(&card, &batch, &context);
 	card.sentence[0] = '\0'; /* "since ..., for ..." */
 	card.calls = false;
-	ha_fault(fault, NULL, "there are no descriptors");
+	ha_fault(fault, NULL, "out of memory or file descriptors");
 	for (int i = 0; hook != NULL && i < TRIES && (verdict == HA_VERDICT_RETRY || verdict == HA_VERDICT_THROTTLE) &&
 		 (i == 0 || ha_process_pause(AGAIN_US));
 		 i++)

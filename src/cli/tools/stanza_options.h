@@ -9,8 +9,8 @@
 /* clang-format off */
 #define HA_STANZA_OPTIONS(to) \
 	{"stanza", HA_OPTION_TEXT, &(to).name, "NAME", "use this pgBackRest stanza; needed if DIR is new", 0, 0}, \
-	{"pgbackrest-config", HA_OPTION_TEXT, &(to).config, "FILE", "pgBackRest's configuration (its default)", 0, 0}, \
-	{"pgbackrest-repo", HA_OPTION_NUMBER, &(to).repo, "N", "pgBackRest's repository (1)", 1, 256}
+	{"pgbackrest-config", HA_OPTION_TEXT, &(to).config, "FILE", "non-default pgBackRest configuration file", 0, 0}, \
+	{"pgbackrest-repo", HA_OPTION_NUMBER, &(to).repo, "N", "pgBackRest repository number (1)", 1, 256}
 
 #define HA_TIMELINE_OPTION(to) \
 	{"timeline", HA_OPTION_NUMBER, &(to).timeline, "N", "the stanza's timeline to use (the cluster's)", 1, INT32_MAX}
