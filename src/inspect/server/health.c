@@ -145,7 +145,7 @@ ha_api_sequence_value(PG_FUNCTION_ARGS)
 	bool nulls[2] = {true, false};
 
 	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
-		elog(ERROR, "a row is expected");
+		elog(ERROR, "return type must be a row type");
 	if (!ConditionalLockRelationOid(relid, AccessShareLock))
 		reason = "sequence.locked";
 	else

@@ -66,7 +66,7 @@ COMMENT ON COLUMN haops.wraparound.xid_percent IS
 'share of the transaction IDs used before the server refuses new ones';
 COMMENT ON COLUMN haops.wraparound.mxid_percent IS 'share of the multixacts used before the server refuses new ones';
 COMMENT ON COLUMN haops.wraparound.forced_vacuum_percent IS
-'age as a percentage of autovacuum_freeze_max_age; from 100 on tables are vacuumed even if autovacuum is off';
+'age as a percentage of autovacuum_freeze_max_age; above 100, tables are vacuumed even if autovacuum is off';
 
 CREATE VIEW haops.table_age AS
 	SELECT n.nspname AS schema, c.relname AS "table", c.oid AS relation,
@@ -96,16 +96,16 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 BEGIN
 	IF current_user = 'haops_alerts' AND NOT pg_has_role('pg_read_all_stats', 'USAGE') THEN
-		RAISE 'haops_alerts does not see the sessions of others: GRANT pg_read_all_stats TO pg_monitor';
+		RAISE 'role haops_alerts cannot see the sessions of other roles: run GRANT pg_read_all_stats TO pg_monitor';
 	ELSIF NOT pg_has_role('pg_read_all_stats', 'USAGE') THEN
-		RAISE WARNING 'this role does not see the sessions of others: the answer is incomplete'
-			USING HINT = 'GRANT pg_monitor to it.';
+		RAISE WARNING 'the current role cannot see the sessions of other roles: the result is incomplete'
+			USING HINT = 'Grant pg_monitor to this role.';
 	END IF;
 	RETURN true;
 END
 $$;
 COMMENT ON FUNCTION haops_internal.needs_monitor() IS
-'true; warns if the caller sees only his own sessions, and fails a rule';
+'true; warns if the caller sees only its own sessions, and raises an error in an alert rule';
 GRANT EXECUTE ON FUNCTION haops_internal.needs_monitor() TO pg_monitor, haops_operator;
 
 CREATE FUNCTION haops_internal.horizon_ignores() RETURNS SETOF integer
@@ -184,10 +184,12 @@ COMMENT ON COLUMN haops.horizon.xmin IS 'oldest transaction whose rows are kept'
 COMMENT ON COLUMN haops.horizon.xid_age IS 'age of xmin in transactions';
 COMMENT ON COLUMN haops.horizon.since IS 'start time; NULL: not known';
 COMMENT ON COLUMN haops.horizon.keeps IS
-'rows: of the tables of this database; rows of another database; catalogs: of system tables only';
+'which dead rows are kept. rows: those of this database; rows of another database; catalogs: only those of system '
+'catalogs';
 COMMENT ON COLUMN haops.horizon.is_oldest IS 'whether this entry is what limits VACUUM in the current database';
-COMMENT ON COLUMN haops.horizon.remedy IS 'statement that ends it; NULL: look at remedy_note first';
-COMMENT ON COLUMN haops.horizon.remedy_note IS 'what to find out before you end it';
+COMMENT ON COLUMN haops.horizon.remedy IS 'statement that terminates the session; NULL: see remedy_note';
+COMMENT ON COLUMN haops.horizon.remedy_note IS
+	'what to do, or what to check before you terminate the session or drop the slot';
 
 CREATE VIEW haops.long_transactions AS
 	SELECT a.pid, NULL::text AS gid, a.datname::text AS database, a.usename::text AS username,
@@ -208,7 +210,7 @@ CREATE VIEW haops.long_transactions AS
 	FROM pg_catalog.pg_prepared_xacts p
 	ORDER BY xact_age DESC;
 COMMENT ON VIEW haops.long_transactions IS
-'open transactions, prepared ones included, with their age and what they block';
+'open transactions, prepared ones included, with their age and whether they hold back VACUUM';
 COMMENT ON COLUMN haops.long_transactions.pid IS 'process of the session; NULL: a prepared transaction';
 COMMENT ON COLUMN haops.long_transactions.gid IS 'identifier of a prepared transaction';
 COMMENT ON COLUMN haops.long_transactions.database IS 'database of the transaction';
@@ -281,7 +283,7 @@ COMMENT ON COLUMN haops.connections.active IS 'connections that execute a statem
 COMMENT ON COLUMN haops.connections.idle IS 'idle connections';
 COMMENT ON COLUMN haops.connections.idle_in_transaction IS 'connections that are idle in a transaction';
 COMMENT ON COLUMN haops.connections.logging_in IS
-'of the server: connections whose login has not ended; they wait for a password, a directory server or a lock';
+'for the scope server: connections that are still logging in, and wait for a password, a directory server or a lock';
 
 CREATE VIEW haops.checkpoints AS
 	SELECT c.timed, c.requested, c.done, round(100.0 * c.requested / nullif(c.timed + c.requested, 0), 1)
@@ -308,8 +310,8 @@ COMMENT ON COLUMN haops.checkpoints.requested IS 'checkpoints started by the vol
 COMMENT ON COLUMN haops.checkpoints.done IS 'completed checkpoints; NULL before PostgreSQL 18';
 COMMENT ON COLUMN haops.checkpoints.requested_percent IS 'requested as a percentage of all checkpoints';
 COMMENT ON COLUMN haops.checkpoints.by_wal_percent IS
-'as many of those as the volume of WAL can have caused: restarts, backups and CHECKPOINT are requested, too;
-NULL: these counters were reset, and those of pg_stat_wal were not';
+'highest percentage of all checkpoints that the volume of WAL can have caused; restarts, backups and CHECKPOINT '
+'also count as requested; NULL: these counters were reset, but those of pg_stat_wal were not';
 COMMENT ON COLUMN haops.checkpoints.enough_to_judge IS 'whether ten or more checkpoints were counted';
 COMMENT ON COLUMN haops.checkpoints.restartpoints IS 'completed restartpoints of a standby; NULL before PostgreSQL 17';
 COMMENT ON COLUMN haops.checkpoints.write_s IS 'seconds spent writing files';
@@ -337,7 +339,7 @@ COMMENT ON VIEW haops.temp_files IS 'temporary files on disk now, for each table
 COMMENT ON COLUMN haops.temp_files.tablespace IS 'name of the tablespace';
 COMMENT ON COLUMN haops.temp_files.files IS 'number of files';
 COMMENT ON COLUMN haops.temp_files.bytes IS 'total size of the files';
-COMMENT ON COLUMN haops.temp_files.oldest IS 'age of the oldest file, since its last write';
+COMMENT ON COLUMN haops.temp_files.oldest IS 'time of the last write to the oldest file';
 
 CREATE VIEW haops.checksum_failures AS
 	SELECT d.datname AS database, current_setting('data_checksums')::boolean AS checksums_enabled,
@@ -395,9 +397,10 @@ COMMENT ON VIEW haops.extensions_outdated IS
 COMMENT ON COLUMN haops.extensions_outdated.extension IS 'name of the extension';
 COMMENT ON COLUMN haops.extensions_outdated.installed IS 'version installed in this database';
 COMMENT ON COLUMN haops.extensions_outdated.available IS
-'version of the files; NULL: there are no files, a restore on another server or an upgrade would fail';
+'version of the extension''s files; NULL: the files are missing, so a restore on another server or an upgrade would '
+'fail';
 COMMENT ON COLUMN haops.extensions_outdated.remedy IS
-'statement that updates the extension; there is no way back, so read its release notes first';
+'statement that updates the extension; an update cannot be undone, so read the release notes first';
 
 CREATE VIEW haops.disk_space AS
 	SELECT f.place, f.name, f.path, f.total_bytes, f.free_bytes,

@@ -208,7 +208,7 @@ read_checks(Datum only, uint64 *count)
 
 	if (SPI_execute_with_args(ha_embedded_expand(CHECKS), 1, &(Oid){TEXTARRAYOID}, &only, NULL, true, 0) !=
 		SPI_OK_SELECT)
-		elog(ERROR, "the list of checks could not be read");
+		elog(ERROR, "could not read the list of checks");
 	*count = SPI_processed;
 	checks = palloc0(sizeof(Check) * (*count + 1));
 	for (uint64 i = 0; i < *count; i++)
@@ -233,8 +233,8 @@ limit_argument(FunctionCallInfo fcinfo, int argument, const char *name, int32 mo
 	int32 value = PG_GETARG_INT32(argument);
 
 	if (value < 1 || value > most)
-		ereport(ERROR, errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("%s of the inspection is out of range", name),
-				errhint("It is from 1 to %d.", most));
+		ereport(ERROR, errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("%s is out of range", name),
+				errhint("Valid values are between 1 and %d.", most));
 	return value;
 }
 
@@ -250,9 +250,9 @@ sees_all(void)
 Datum
 ha_api_inspect_rows(PG_FUNCTION_ARGS)
 {
-	int32 check_limit_ms = limit_argument(fcinfo, 0, "the limit in milliseconds of a check", 3600 * 1000);
-	int32 total_limit_ms = limit_argument(fcinfo, 1, "the limit in milliseconds", 24 * 3600 * 1000);
-	int32 rows_limit = limit_argument(fcinfo, 2, "the limit of rows", 10000);
+	int32 check_limit_ms = limit_argument(fcinfo, 0, "check_limit (in milliseconds)", 3600 * 1000);
+	int32 total_limit_ms = limit_argument(fcinfo, 1, "total_limit (in milliseconds)", 24 * 3600 * 1000);
+	int32 rows_limit = limit_argument(fcinfo, 2, "rows_limit", 10000);
 	int64 start_us = ha_clock_now().boot_us;
 	char *late = ha_msg("check.timeout", psprintf("%g", check_limit_ms / 1000.0), NULL);
 	char *over = ha_msg("check.total_timeout", psprintf("%g", total_limit_ms / 1000.0), NULL);

@@ -35,7 +35,8 @@ SET jit = off
 SET max_parallel_workers_per_gather = 0
 AS 'MODULE_PATHNAME', 'ha_api_inspect_messages';
 COMMENT ON FUNCTION haops_internal.inspect_messages(integer, integer, integer, text[]) IS
-'the same, and the columns of each finding as its check has returned them; no only_checks: all';
+'like inspect_rows(), with the columns of each finding as its check returned them; an empty only_checks runs all '
+'checks';
 
 CREATE FUNCTION haops_internal.inspect_findings(check_limit interval, total_limit interval, rows_limit integer,
 	only_checks text[] DEFAULT '{}',

@@ -30,12 +30,14 @@ CREATE VIEW haops.subscriptions AS
 	ORDER BY 2, 1;
 COMMENT ON VIEW haops.subscriptions IS 'logical replication subscriptions of all databases; empty on a standby';
 COMMENT ON COLUMN haops.subscriptions.subscription IS 'name of the subscription';
-COMMENT ON COLUMN haops.subscriptions.database IS 'its database';
+COMMENT ON COLUMN haops.subscriptions.database IS 'database of the subscription';
 COMMENT ON COLUMN haops.subscriptions.state IS
-'ok; disabled; failing: no worker receives changes, or the copy of a table of this database has failed and is not done';
+'ok; disabled; failing: no worker receives changes, or the initial copy of a table in this database failed and is '
+'not finished';
 COMMENT ON COLUMN haops.subscriptions.apply_errors IS 'errors while applying changes, since the statistics were reset';
 COMMENT ON COLUMN haops.subscriptions.sync_errors IS 'errors while copying tables, since the statistics were reset';
-COMMENT ON COLUMN haops.subscriptions.last_message_at IS 'last message from the publisher; NULL: no worker runs';
+COMMENT ON COLUMN haops.subscriptions.last_message_at IS
+	'time of the last message from the publisher; NULL: no worker is running';
 GRANT SELECT ON haops.subscriptions TO pg_monitor, haops_operator;
 
 -- FOR ALL TABLES leaves out only unlogged tables, which standbys cannot read and a failover empties. Unlike a hook, an
@@ -50,7 +52,7 @@ DECLARE
 BEGIN
 	IF publication IS NOT NULL AND current_setting('haops.published', true) IS DISTINCT FROM 'on' THEN
 		RAISE WARNING 'publication "%" includes the tables of pg_haops', publication USING
-			DETAIL = 'CREATE SUBSCRIPTION fails on a subscriber that lacks them.',
+			DETAIL = 'CREATE SUBSCRIPTION fails on a subscriber that does not have these tables.',
 			HINT = 'Publish FOR TABLES IN SCHEMA instead, or exclude haops and haops_internal in the consumer.';
 	END IF;
 END

@@ -31,7 +31,8 @@ CREATE FUNCTION haops_internal.msg_cluster(word text) RETURNS jsonb
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$ SELECT jsonb_build_object('en', word, 'zh', haops_internal.cluster_word(word, 'zh')) $$;
-COMMENT ON FUNCTION haops_internal.msg_cluster(text) IS 'a value of haops.cluster or haops.readiness as a message';
+COMMENT ON FUNCTION haops_internal.msg_cluster(text) IS
+	'an English value or reason as a message, with its Chinese translation if one is known';
 
 CREATE FUNCTION haops_internal.format_message(message jsonb, zh boolean DEFAULT false) RETURNS text
 LANGUAGE C STABLE STRICT PARALLEL SAFE

@@ -121,7 +121,7 @@ AS $$
 	WHERE n.oid = namespace AND d.datname = current_database()
 $$;
 COMMENT ON FUNCTION haops_internal.is_trusted(oid, oid) IS
-	'whether only superusers and the caller, as he has logged in, can replace an object';
+	'whether only superusers and the caller''s login role can replace an object';
 GRANT EXECUTE ON FUNCTION haops_internal.is_trusted(oid, oid) TO pg_monitor, haops_operator;
 
 -- While a statement waits for a strong lock, everybody waits behind it.

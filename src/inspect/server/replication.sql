@@ -21,8 +21,8 @@ COMMENT ON VIEW haops.replication_lag IS 'how far each standby is behind the pri
 COMMENT ON COLUMN haops.replication_lag.standby IS
 'name of the member, or application_name, or name of the standby''s slot';
 COMMENT ON COLUMN haops.replication_lag.state IS
-'streaming; catchup: receives, but is far behind; stalled: connected, receives nothing; paused; no_receiver;
-wal_missing: needs a new copy; archive_only; joining; unknown: not heard';
+'streaming; catchup: receives WAL, but is far behind; stalled: connected, but receives nothing; paused; '
+'no_receiver; wal_missing: must be cloned again; archive_only; joining; unknown: does not answer';
 COMMENT ON COLUMN haops.replication_lag.lag_bytes IS
 'WAL of the primary that the standby has not replayed, in bytes; NULL: not known, see note';
 COMMENT ON COLUMN haops.replication_lag.lag IS
@@ -31,18 +31,20 @@ COMMENT ON COLUMN haops.replication_lag.flush_lag_bytes IS
 'WAL of the primary that the standby has not flushed, in bytes: a failover would lose it';
 COMMENT ON COLUMN haops.replication_lag.upstream IS 'server from which the standby receives WAL';
 COMMENT ON COLUMN haops.replication_lag.upstream_lag_bytes IS
-'WAL of this server that the standby has not replayed, in bytes';
+'WAL of the upstream server that the standby has not replayed, in bytes';
 COMMENT ON COLUMN haops.replication_lag.flush_lsn IS
-'end of the WAL that the standby has flushed; of pg_receivewal, that it has written';
+'end of the WAL that the standby has flushed; for pg_receivewal, the end of the WAL written';
 COMMENT ON COLUMN haops.replication_lag.replay_lsn IS
-'end of the WAL that the standby has replayed; NULL: it replays none';
+'end of the WAL that the standby has replayed; NULL: the receiver does not replay WAL';
 COMMENT ON COLUMN haops.replication_lag.primary_lsn IS 'end of the primary''s WAL';
 COMMENT ON COLUMN haops.replication_lag.timeline IS 'timeline of the standby''s WAL';
 COMMENT ON COLUMN haops.replication_lag.primary_timeline IS 'timeline of the primary';
 COMMENT ON COLUMN haops.replication_lag.last_seen IS
-'time since the last message from the standby; on its own row, from the leader or the upstream server';
+'time since the last message from the standby; in this server''s own row, since the last message from the leader or '
+'the upstream server';
 COMMENT ON COLUMN haops.replication_lag.slot IS 'replication slot of the standby';
-COMMENT ON COLUMN haops.replication_lag.pid IS 'WAL sender; on the standby''s own row the WAL receiver';
+COMMENT ON COLUMN haops.replication_lag.pid IS
+	'process ID of the WAL sender; in this server''s own row, of the WAL receiver';
 COMMENT ON COLUMN haops.replication_lag.this_server IS 'whether the standby is the server you are connected to';
 COMMENT ON COLUMN haops.replication_lag.note IS 'explanation of the state, or why a value is not known';
 COMMENT ON COLUMN haops.replication_lag.heard IS 'deprecated name of last_seen';
@@ -141,16 +143,16 @@ COMMENT ON COLUMN haops.replication_slots.severity IS
 COMMENT ON COLUMN haops.replication_slots.wal_status IS 'as in pg_replication_slots';
 COMMENT ON COLUMN haops.replication_slots.retained_bytes IS 'WAL that the slot keeps, in bytes; NULL: none';
 COMMENT ON COLUMN haops.replication_slots.safe_bytes IS
-'WAL that can be written before the slot loses some, in bytes; NULL: no limit, lost, or on a standby';
+'bytes of WAL that can be written before the slot loses WAL; NULL: no limit, lost, or on a standby';
 COMMENT ON COLUMN haops.replication_slots.time_to_loss IS
-'time until the slot loses WAL, at the rate of the last 5 minutes; NULL: it keeps up, no limit, or not known';
+'time until the slot loses WAL, at the rate of the last 5 minutes; NULL: the consumer keeps up, no limit, or not known';
 COMMENT ON COLUMN haops.replication_slots.confirmed_lsn IS 'position that the consumer of a logical slot has confirmed';
-COMMENT ON COLUMN haops.replication_slots.confirmed_lag_bytes IS 'WAL written since this position, in bytes';
+COMMENT ON COLUMN haops.replication_slots.confirmed_lag_bytes IS 'WAL written since confirmed_lsn, in bytes';
 COMMENT ON COLUMN haops.replication_slots.restart_lsn IS 'start of the WAL that the slot keeps';
 COMMENT ON COLUMN haops.replication_slots.xmin_age IS 'age of the oldest transaction whose dead rows the slot keeps';
-COMMENT ON COLUMN haops.replication_slots.catalog_xmin_age IS 'the same for system catalogs';
+COMMENT ON COLUMN haops.replication_slots.catalog_xmin_age IS 'like xmin_age, for system catalogs';
 COMMENT ON COLUMN haops.replication_slots.inactive_since IS
-'time since when no process uses the slot; NULL before PostgreSQL 17';
+'time at which the slot became inactive; NULL before PostgreSQL 17';
 COMMENT ON COLUMN haops.replication_slots.temporary IS 'whether the slot is dropped at the end of its session';
 COMMENT ON COLUMN haops.replication_slots.note IS 'explanation of the state, or why a value is not known';
 
@@ -206,24 +208,25 @@ CREATE VIEW haops.wal_archiving AS
 		archived_count AS archived_files, last_archived_wal AS last_archived, last_archived_time AS last_archived_at,
 		failed_count AS failures, last_failed_wal AS last_failed, last_failed_time AS last_failed_at, stats_reset
 	FROM here;
-COMMENT ON VIEW haops.wal_archiving IS 'whether WAL archiving works, and how many files wait';
+COMMENT ON VIEW haops.wal_archiving IS 'whether WAL archiving works, and how many files are waiting';
 COMMENT ON COLUMN haops.wal_archiving.state IS
 'off; standby: archives after a promotion; failing: the last attempt failed; no command; gap: a file is missing in the
 archive; stuck: a file waits for more than 10 minutes; waiting; done';
 COMMENT ON COLUMN haops.wal_archiving.severity IS 'critical: failing or gap; warning: stuck or no command; ok';
-COMMENT ON COLUMN haops.wal_archiving.ready_files IS 'number of files that wait';
-COMMENT ON COLUMN haops.wal_archiving.ready_bytes IS 'size of the WAL segments that wait';
+COMMENT ON COLUMN haops.wal_archiving.ready_files IS 'number of files waiting to be archived';
+COMMENT ON COLUMN haops.wal_archiving.ready_bytes IS 'size of the WAL segments waiting to be archived';
 COMMENT ON COLUMN haops.wal_archiving.oldest_ready IS 'next file to be archived';
-COMMENT ON COLUMN haops.wal_archiving.oldest_ready_age IS 'time that this file has waited; NULL: no file waits';
+COMMENT ON COLUMN haops.wal_archiving.oldest_ready_age IS
+	'time that oldest_ready has been waiting; NULL: no file is waiting';
 COMMENT ON COLUMN haops.wal_archiving.gap_files IS
 'completed segments that are neither archived nor waiting, although an older one is; NULL: not all names were read';
 COMMENT ON COLUMN haops.wal_archiving.first_gap IS 'oldest of these segments';
 COMMENT ON COLUMN haops.wal_archiving.complete IS
-'whether all file names were read; if not, the numbers are lower limits';
+'whether all file names were read; if not, the counts are lower bounds';
 COMMENT ON COLUMN haops.wal_archiving.archived_files IS 'files archived since stats_reset';
 COMMENT ON COLUMN haops.wal_archiving.last_archived IS 'last archived file';
 COMMENT ON COLUMN haops.wal_archiving.last_archived_at IS
-'time when this file was archived; an idle server archives nothing';
+'time when last_archived was archived; an idle server archives nothing';
 COMMENT ON COLUMN haops.wal_archiving.failures IS 'failed attempts since stats_reset';
 COMMENT ON COLUMN haops.wal_archiving.last_failed IS 'file of the last failed attempt';
 COMMENT ON COLUMN haops.wal_archiving.last_failed_at IS 'time of the last failed attempt';

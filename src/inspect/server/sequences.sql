@@ -164,14 +164,14 @@ COMMENT ON VIEW haops.sequences IS 'how much of each sequence is used, with resp
 COMMENT ON COLUMN haops.sequences.schema IS 'schema of the sequence';
 COMMENT ON COLUMN haops.sequences."sequence" IS 'name of the sequence';
 COMMENT ON COLUMN haops.sequences.relation IS 'OID of the sequence';
-COMMENT ON COLUMN haops.sequences."column" IS 'column that takes its values; NULL: not known';
+COMMENT ON COLUMN haops.sequences."column" IS 'column that takes its values from the sequence; NULL: not known';
 COMMENT ON COLUMN haops.sequences.last_value IS 'last value returned; NULL: see note';
 COMMENT ON COLUMN haops.sequences."limit" IS 'last possible value of the sequence or the column';
 COMMENT ON COLUMN haops.sequences.increment IS 'difference between two values';
 COMMENT ON COLUMN haops.sequences.cycles IS 'whether the sequence starts again at its end';
 COMMENT ON COLUMN haops.sequences.percent IS
-'percentage of the values used, from its start if it has a limit of its own; NULL: it cycles, was never used,
-or is retired';
+'percentage of the values used, counted from the start value if the sequence has a custom limit; NULL: the sequence '
+'cycles, was never used, or no longer supplies its column';
 COMMENT ON COLUMN haops.sequences.note IS 'additional information';
 
 GRANT SELECT ON haops.sequences TO pg_monitor, haops_operator;

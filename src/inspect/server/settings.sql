@@ -70,7 +70,8 @@ CREATE VIEW haops_internal.settings_not_compared AS
 	UNION ALL
 	SELECT haops_internal.msg('setting.no_answer', pg_catalog.string_agg(member, ' '))
 	FROM haops_internal.member_settings WHERE fault IS NOT NULL HAVING pg_catalog.count(*) > 0;
-COMMENT ON VIEW haops_internal.settings_not_compared IS 'has a row when an empty haops.settings_drift means nothing';
+COMMENT ON VIEW haops_internal.settings_not_compared IS
+	'has a row if the settings of some members were not compared, so that haops.settings_drift may be incomplete';
 COMMENT ON COLUMN haops_internal.settings_not_compared.why IS 'the reason, and what to do';
 GRANT SELECT ON haops_internal.settings_not_compared TO pg_monitor, haops_operator;
 

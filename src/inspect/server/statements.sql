@@ -15,9 +15,11 @@ AS $$
 BEGIN
 	RETURN QUERY SELECT * FROM haops_internal.statement_rows(texts);
 EXCEPTION WHEN object_not_in_prerequisite_state THEN
-	RAISE WARNING 'pg_stat_statements is not in shared_preload_libraries: no statement is counted';
+	RAISE WARNING 'pg_stat_statements is not in shared_preload_libraries: no statements are tracked';
 WHEN character_not_in_repertoire OR untranslatable_character THEN
-	RAISE WARNING 'pg_stat_statements has a text of another database that it cannot convert: no text is shown';
+	RAISE WARNING
+		'pg_stat_statements cannot convert the encoding of a statement from another database: statement texts are '
+		'not shown';
 	RETURN QUERY SELECT * FROM haops_internal.statement_rows(false);
 END
 $$;
@@ -31,8 +33,10 @@ AS $$
 BEGIN
 	PERFORM FROM pg_extension WHERE extname = 'pg_stat_statements';
 	IF NOT FOUND THEN
-		RAISE WARNING 'this database lacks the extension pg_stat_statements: no statement is shown'
-			USING HINT = 'Add it to shared_preload_libraries, restart, and run CREATE EXTENSION pg_stat_statements.';
+		RAISE WARNING 'extension pg_stat_statements is not installed in this database: no statements are shown'
+			USING HINT =
+				'Add pg_stat_statements to shared_preload_libraries, restart the server, and run CREATE EXTENSION '
+				'pg_stat_statements.';
 	END IF;
 	RETURN true;
 END
@@ -70,7 +74,7 @@ CREATE VIEW haops.slow_statements AS
 	ORDER BY c.total_ms DESC;
 COMMENT ON VIEW haops.slow_statements IS 'cost of each statement since its counters started, from pg_stat_statements';
 COMMENT ON COLUMN haops.slow_statements.database IS 'name of the database; NULL: dropped';
-COMMENT ON COLUMN haops.slow_statements."user" IS 'user who ran the statement; a number: dropped';
+COMMENT ON COLUMN haops.slow_statements."user" IS 'user who ran the statement; an OID if the role was dropped';
 COMMENT ON COLUMN haops.slow_statements.queryid IS
 'identifier of the statement; NULL: your role may not see statements of this user';
 COMMENT ON COLUMN haops.slow_statements.toplevel IS 'false: run inside a function; NULL before pg_stat_statements 1.9';

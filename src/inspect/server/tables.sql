@@ -46,8 +46,9 @@ COMMENT ON COLUMN haops.table_stats.toast_bytes IS 'size of the TOAST table with
 COMMENT ON COLUMN haops.table_stats.index_bytes IS 'size of all indexes';
 COMMENT ON COLUMN haops.table_stats.indexes IS 'number of indexes';
 COMMENT ON COLUMN haops.table_stats.rows_estimated IS 'rows estimated by the planner; NULL: never vacuumed or analyzed';
-COMMENT ON COLUMN haops.table_stats.live_rows IS 'rows according to the statistics; NULL: those were lost';
-COMMENT ON COLUMN haops.table_stats.dead_rows IS 'dead rows according to the statistics; NULL: those were lost';
+COMMENT ON COLUMN haops.table_stats.live_rows IS 'rows according to the statistics; NULL: the statistics were lost';
+COMMENT ON COLUMN haops.table_stats.dead_rows IS
+	'dead rows according to the statistics; NULL: the statistics were lost';
 COMMENT ON COLUMN haops.table_stats.changed_since_analyze IS 'rows changed since the last ANALYZE';
 COMMENT ON COLUMN haops.table_stats.inserted_since_vacuum IS 'rows inserted since the last VACUUM';
 COMMENT ON COLUMN haops.table_stats.sequential_scans IS 'number of sequential scans';

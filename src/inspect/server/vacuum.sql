@@ -46,14 +46,14 @@ CREATE VIEW haops_internal.new_table AS
 	WHERE c.relkind = 'r' AND c.reltuples < 0 AND c.relpersistence <> 't' AND c.oid >= 16384
 		AND c.relnamespace::regnamespace::text !~ '^"?haops(_internal)?"?$'
 		AND pg_catalog.pg_stat_get_live_tuples(c.oid) <= CASE WHEN c.relispartition THEN 50 ELSE 0 END; -- early rows
-COMMENT ON VIEW haops_internal.new_table IS 'tables that no advised VACUUM or ANALYZE may take along';
+COMMENT ON VIEW haops_internal.new_table IS 'new, empty tables that a suggested VACUUM or ANALYZE must not include';
 
 CREATE VIEW haops_internal.table_left_alone AS
 	SELECT r.relation FROM pg_catalog.pg_class c, LATERAL (VALUES (c.oid), (c.reltoastrelid)
 		UNION SELECT pg_catalog.pg_partition_ancestors(c.oid)) AS r (relation)
 	WHERE c.reloptions::text ~* 'autovacuum_enabled=(of|[fn0])';
 COMMENT ON VIEW haops_internal.table_left_alone IS
-'tables whose own option turns autovacuum off, perhaps for their plans, and those whose fix would take them along';
+'tables whose storage parameter turns autovacuum off, with their TOAST tables and parents; no fix is offered for them';
 GRANT SELECT ON haops_internal.table_left_alone TO pg_monitor, haops_operator;
 
 CREATE FUNCTION haops_internal.seems_emptied(relation oid) RETURNS boolean
@@ -86,7 +86,8 @@ CREATE VIEW haops_internal.uncounted_table AS
 	WHERE CASE WHEN bytes > greatest(1048576, 8192 * pg_catalog.pg_stat_get_live_tuples(relation))
 		THEN EXISTS (SELECT FROM haops.relation_bloat(t.relation) b
 		WHERE b.part = 'table' AND b.live_bytes > b.bytes / 10) END;
-COMMENT ON VIEW haops_internal.uncounted_table IS 'the largest tables that only look new: a sample finds rows in them';
+COMMENT ON VIEW haops_internal.uncounted_table IS
+	'the largest tables that have no statistics although a sample finds rows in them';
 GRANT SELECT ON haops_internal.new_table, haops_internal.uncounted_table TO pg_monitor, haops_operator;
 
 CREATE VIEW haops_internal.autovacuum_queue AS
@@ -144,10 +145,12 @@ CREATE VIEW haops.autovacuum_queue AS
 	FROM haops_internal.autovacuum_queue;
 COMMENT ON VIEW haops.autovacuum_queue IS 'tables that need a VACUUM or ANALYZE by the rules of autovacuum';
 COMMENT ON COLUMN haops.autovacuum_queue.schema IS 'schema of the table';
-COMMENT ON COLUMN haops.autovacuum_queue."table" IS 'name of the table; for a TOAST table, the one that it belongs to';
+COMMENT ON COLUMN haops.autovacuum_queue."table" IS
+	'name of the table; for a TOAST table, the name of the table that owns it';
 COMMENT ON COLUMN haops.autovacuum_queue.relation IS 'OID of the table';
 COMMENT ON COLUMN haops.autovacuum_queue.due IS
-'reasons: wraparound, dead rows, inserted rows, analyze; analyze by hand: autovacuum never does it';
+'reasons: wraparound, dead rows, inserted rows, analyze; analyze by hand: a partitioned table, which autovacuum '
+'never analyzes';
 COMMENT ON COLUMN haops.autovacuum_queue.enabled IS
 'false: autovacuum is off for the table and only prevents wraparound';
 COMMENT ON COLUMN haops.autovacuum_queue.dead_rows IS

@@ -60,7 +60,7 @@ open_at_once(Oid oid, const char **why)
 	if (rel == NULL)
 	{
 		UnlockRelationOid(oid, AccessShareLock);
-		*why = "it no longer exists";
+		*why = "the relation no longer exists";
 	}
 	return rel;
 }
@@ -71,11 +71,11 @@ unreadable(Relation rel)
 {
 	if (!RELKIND_HAS_STORAGE(rel->rd_rel->relkind))
 		return rel->rd_rel->relkind == RELKIND_FOREIGN_TABLE ? "a foreign table: its rows are on another server" :
-															   "it has no storage";
+															   "the relation has no storage";
 	if (RELATION_IS_OTHER_TEMP(rel))
 		return "a temporary table of another session: its pages are in that session's memory";
 	if (rel->rd_rel->relpersistence == RELPERSISTENCE_UNLOGGED && RecoveryInProgress())
-		return "unlogged: a standby does not have it";
+		return "unlogged: a standby has no data for this relation";
 	if (rel->rd_rel->relkind == RELKIND_SEQUENCE)
 		return "a sequence: always one page";
 	return NULL;
@@ -154,7 +154,7 @@ put(Request *request, Oid oid, const char *part, Oid method, const HaBloat *bloa
 		return;
 	snprintf(note, sizeof(note), "%s", why != NULL ? why : bloat->note);
 	if (why == NULL && bloat->pages_damaged > 0)
-		snprintf(note, sizeof(note), INT64_FORMAT " pages are damaged or can't be read%s%s", bloat->pages_damaged,
+		snprintf(note, sizeof(note), INT64_FORMAT " pages are damaged or could not be read%s%s", bloat->pages_damaged,
 				 bloat->note[0] == '\0' ? "" : "; ", bloat->note);
 	ha_row_add(&row, ObjectIdGetDatum(oid));
 	ha_row_add_text(&row, part);
@@ -187,7 +187,7 @@ note_dead_rows(Request *request, Relation rel, HaBloat *bloat)
 	if (rel->rd_rel->relkind != RELKIND_INDEX)
 		request->dead_rows = bloat->bytes.dead > bloat->total * DEAD_ROWS_SHARE;
 	else if (request->dead_rows && bloat->note[0] == '\0' && bloat->pages_read > 0 && rel->rd_rel->relam != BRIN_AM_OID)
-		snprintf(bloat->note, sizeof(bloat->note), "entries of dead rows count as live ones: VACUUM first");
+		snprintf(bloat->note, sizeof(bloat->note), "index entries of dead rows count as live: run VACUUM first");
 }
 
 /* The pages of one relation, which is open and locked. */
@@ -279,7 +279,7 @@ put_sum(Request *request, Oid oid, const char *part)
 
 	request->silent = false;
 	if (sum->relations_skipped > 0)
-		snprintf(sum->note, sizeof(sum->note), "without %d of %d relations, which were not read",
+		snprintf(sum->note, sizeof(sum->note), "%d of %d relations were not read, and are not included",
 				 sum->relations_skipped, sum->relations);
 	put(request, oid, part, InvalidOid, sum, NULL);
 }
@@ -319,7 +319,7 @@ ha_api_relation_bloat(PG_FUNCTION_ARGS)
 	switch (get_rel_relkind(oid))
 	{
 		case '\0':
-			skip(&request, oid, "table", "it no longer exists");
+			skip(&request, oid, "table", "the relation no longer exists");
 			break;
 		case RELKIND_PARTITIONED_TABLE:
 		case RELKIND_PARTITIONED_INDEX:

@@ -40,7 +40,7 @@ CREATE VIEW haops_internal.old_statistics AS
 		WHEN c.relfilenode NOT IN (0, c.oid)
 			AND pg_catalog.pg_stat_get_analyze_count(c.oid) + pg_catalog.pg_stat_get_autoanalyze_count(c.oid) = 0
 		THEN pg_catalog.age(c.xmin) < haops_internal.statistics_age(c.oid) END;
-COMMENT ON VIEW haops_internal.old_statistics IS 'tables whose statistics may be of other rows than they have';
+COMMENT ON VIEW haops_internal.old_statistics IS 'tables whose statistics may no longer describe their rows';
 COMMENT ON COLUMN haops_internal.old_statistics.relation IS 'OID of the table';
 
 -- OFFSET 0 keeps the planner from evaluating the expressions of a step again in later steps.
@@ -159,8 +159,8 @@ COMMENT ON COLUMN haops.table_bloat.dropped_columns IS
 'number of dropped columns; older rows keep their values until a rewrite';
 COMMENT ON COLUMN haops.table_bloat.reclaimable_by IS 'rewrite; NULL: nothing to free';
 COMMENT ON COLUMN haops.table_bloat.verdict IS
-'small: below 1 MB; bloated: 30 % or more can be freed, of the table or of it with its TOAST table;
-uncertain: so by old statistics; ok; NULL: not estimated';
+'small: below 1 MB; bloated: 30 % or more of the table, or of the table and its TOAST table together, can be freed; '
+'uncertain: bloated according to outdated statistics; ok; NULL: not estimated';
 COMMENT ON COLUMN haops.table_bloat.method IS 'estimate or not estimated';
 COMMENT ON COLUMN haops.table_bloat.note IS 'why there is no estimate, or what makes it doubtful';
 
@@ -262,7 +262,8 @@ COMMENT ON COLUMN haops.index_bloat.lasting_percent IS
 'percentage that stays free after random inserts have filled the index to 70 % again';
 COMMENT ON COLUMN haops.index_bloat.reclaimable_by IS 'reindex; NULL: nothing to free';
 COMMENT ON COLUMN haops.index_bloat.verdict IS
-'small: below 1 MB; bloated: lasting_percent is 30 or more; uncertain: perhaps, see note; ok; NULL: not estimated';
+'small: below 1 MB; bloated: lasting_percent is 30 or more; uncertain: possibly bloated, see note; ok; NULL: not '
+'estimated';
 COMMENT ON COLUMN haops.index_bloat.method IS 'estimate or not estimated';
 COMMENT ON COLUMN haops.index_bloat.note IS 'why there is no estimate, or what makes it doubtful';
 

@@ -168,7 +168,7 @@ rebuilt_pages(HaBloatSample *sample)
 	double pages = 1 + tree_pages(state, &keys) * scale;
 
 	if (state->pending > 0)
-		snprintf(sample->note, sizeof(sample->note), "about %.0f bytes wait in the pending list",
+		snprintf(sample->note, sizeof(sample->note), "about %.0f bytes are in the pending list",
 				 state->pending * scale);
 	keys *= scale / capacity;
 	sample->pages_most = Min(pages + Max(keys / KEYS_DENSITY_LEAST, 1), sample->pages);

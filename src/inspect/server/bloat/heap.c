@@ -60,7 +60,7 @@ begin(HaBloatSample *sample)
 	sample->pack.reserve = sample->reserve;
 	if (RecoveryInProgress())
 		snprintf(sample->note, sizeof(sample->note), "%s",
-				 "on a standby: sessions of the primary may still need rows that are dead here");
+				 "measured on a standby: sessions on the primary may still need rows that count as dead here");
 }
 
 /* Never asks for a number outside of what the commit log holds, which would be an error. */

@@ -267,7 +267,7 @@ ha_bloat_drop_values(HaBloat *toast, const HaBloat *table)
 	toast->least = toast->lasting = toast->reclaimable;
 	toast->most = toast->reclaimable + toast->unexplained;
 	if (toast->unexplained > toast->total / 10)
-		strlcpy(toast->note, "more may be of dropped columns: the sample has met too few of the values",
+		strlcpy(toast->note, "more space may belong to dropped columns: the sample contains too few of their values",
 				sizeof(toast->note));
 }
 

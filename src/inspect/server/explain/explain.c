@@ -99,7 +99,7 @@ read_from(const char *source, int64 queryid)
 
 	if (SPI_execute_with_args(ha_embedded_expand(psprintf(STATEMENTS, source, MyDatabaseId)), 1, &type, &value, NULL,
 							  true, 0) != SPI_OK_SELECT)
-		elog(ERROR, "the statement could not be read");
+		elog(ERROR, "could not read the statement");
 	return SPI_tuptable;
 }
 
@@ -133,10 +133,11 @@ ha_explain_read(int64 queryid, int *count)
 		(SPI_execute(INSTALLED, true, 1) != SPI_OK_SELECT || SPI_processed == 0))
 		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("pg_stat_statements is not installed in database \"%s\"", get_database_name(MyDatabaseId)),
-				errhint("Add it to shared_preload_libraries, restart the server, and run"
-						" CREATE EXTENSION pg_stat_statements."));
+				errhint("Add pg_stat_statements to shared_preload_libraries, restart the server, and run CREATE "
+						"EXTENSION pg_stat_statements."));
 	if (rows->numvals == 0)
-		ereport(ERROR, errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("no statement has the queryid " INT64_FORMAT, queryid),
+		ereport(ERROR, errcode(ERRCODE_UNDEFINED_OBJECT),
+				errmsg("no statement has the queryid %lld", (long long) queryid),
 				errhint("See haops_brief.slow_statements. The entry may have been evicted or reset. Statements of"
 						" other roles are visible to members of pg_read_all_stats."));
 	*count = (int) rows->numvals;
@@ -153,14 +154,14 @@ forbidden(const HaStatement *statement)
 {
 	if (statement->dbid != MyDatabaseId)
 		return statement->database == NULL ?
-			"it ran in a database that was dropped" :
-			psprintf("it ran in database \"%s\": connect to that database", statement->database);
+			"the statement ran in a database that was dropped" :
+			psprintf("the statement ran in database \"%s\": connect to that database", statement->database);
 	if (statement->user == NULL)
-		return "the role that ran it was dropped";
+		return "the role that ran the statement was dropped";
 	if (superuser_arg(statement->userid) && !superuser())
-		return "a superuser ran it: only a superuser can see its plan";
+		return "a superuser ran the statement: only a superuser can see its plan";
 	if (statement->text == NULL)
-		return "pg_stat_statements lost its text";
+		return "pg_stat_statements no longer has the text of the statement";
 	return NULL;
 }
 
@@ -211,7 +212,7 @@ refuse_first_value(Node *node, void *context)
 		if (has_foreign_value(tuple, form->aggtranstype, Anum_pg_aggregate_agginitval) ||
 			has_foreign_value(tuple, form->aggmtranstype, Anum_pg_aggregate_aggminitval))
 			ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					errmsg("showing its plan could run a function, for the first value of the aggregate %s",
+					errmsg("showing the plan could execute a function, to read the initial value of aggregate %s",
 						   format_procedure_qualified(aggregate)));
 		ReleaseSysCache(tuple);
 	}

@@ -259,11 +259,14 @@ look_at_scan(Walk *walk, Plan *scan)
 	finding->figure = psprintf("estimated: %.0f rows of %.0f, from %.0f pages", rows, tuples, pages);
 	finding->advice = index != NULL ?
 		"see the missing index below" :
-		"no index was found for this filter; one in the order of the query, on an expression or a partial one may do";
+		"no plain index would help this filter; consider an index in the order of the query, an expression index "
+		"or a partial index";
 	if ((unproven = ha_explain_index_by_values((Scan *) scan, relation)) != NULL)
 	{
 		finding->severity = "not checked";
-		finding->advice = psprintf("only for unknown values: real ones may use %s; run EXPLAIN with them", unproven);
+		finding->advice = psprintf("this plan is for unknown parameter values; real values may use index %s: run "
+								   "EXPLAIN with real values",
+								   unproven);
 	}
 	add(walk, finding);
 	if (index != NULL)
@@ -399,7 +402,7 @@ put_finding(FunctionCallInfo fcinfo, const HaStatement *statement, const HaFindi
 	ha_row_add_text(&row, finding->object);
 	ha_row_add_text(&row,
 					finding->more == 0 ? finding->figure :
-										 psprintf("%s; and %d more like it", finding->figure, finding->more));
+										 psprintf("%s; and %d more similar nodes", finding->figure, finding->more));
 	ha_row_add_text(&row, finding->advice);
 	ha_row_add_text(&row, finding->statement);
 	ha_row_put(fcinfo, &row);
@@ -457,11 +460,11 @@ spill(const char *kind, const char *node, double rows, int width, double bytes, 
 	finding->spills = true;
 	finding->severity = bytes > 10 * limit ? "warning" : "info";
 	finding->node = pstrdup(node);
-	finding->figure = psprintf("estimated: %.0f rows of %d bytes, %.0f kB, against %.0f kB", rows, width, bytes / 1024,
-							   limit / 1024);
+	finding->figure = psprintf("estimated: %.0f rows of %d bytes need %.0f kB, but the memory limit is %.0f kB", rows,
+							   width, bytes / 1024, limit / 1024);
 	finding->advice =
-		"it would write temporary files: read fewer rows, create an index in that order, or raise work_mem "
-		"for this statement alone";
+		"this step would write temporary files: read fewer rows, create an index in the required order, or raise "
+		"work_mem for this statement only";
 	finding->statement = mb > 1024 ? NULL : psprintf("SET LOCAL work_mem = '%.0fMB'", mb);
 	return finding;
 }

@@ -71,7 +71,7 @@ static void
 refuse_function(Oid function)
 {
 	ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-			errmsg("planning it would execute the function %s, which is not allowed",
+			errmsg("planning the statement would execute function %s, which is not allowed",
 				   format_procedure_qualified(function)));
 }
 
@@ -119,7 +119,7 @@ guard_table(HA_TABLE_HOOK_ARGS)
 {
 	if (rel->fdwroutine != NULL)
 		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("planning it could connect to another server, for the foreign table %s",
+				errmsg("planning the statement could connect to another server, because it uses foreign table %s",
 					   ha_explain_name(root->simple_rte_array[rel->relid]->relid)));
 	if (rel->statlist != NIL && !ha_explain_statistics_open(root->simple_rte_array[rel->relid]->relid))
 		rel->statlist = NIL;
@@ -133,7 +133,7 @@ guard_start(QueryDesc *query, int eflags)
 {
 	if (!start_allowed || (eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("planning it would execute a query, which is not allowed"));
+				errmsg("planning the statement would execute a query, which is not allowed"));
 	standard_ExecutorStart(query, eflags);
 }
 
@@ -150,7 +150,7 @@ guard_utility(PlannedStmt *statement, const char *text, bool read_only_tree, Pro
 {
 	if (!command_allowed)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("planning it would execute a command, which is not allowed"));
+				errmsg("planning the statement would execute a command, which is not allowed"));
 	command_allowed = false;
 	if (saved_utility != NULL)
 		saved_utility(statement, text, read_only_tree, context, params, environment, dest, completion);

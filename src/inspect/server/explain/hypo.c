@@ -43,7 +43,7 @@ create_index(void *arg)
 
 	ha_extension_call(hypo->create, index, keep_oid, hypo);
 	if (!OidIsValid(hypo->oid))
-		elog(ERROR, "HypoPG made no index");
+		elog(ERROR, "HypoPG did not create an index");
 }
 
 static void

@@ -189,32 +189,35 @@ advise(HaFinding *finding, const HaWanted *wanted)
 	{
 		finding->severity = "not checked";
 		finding->advice =
-			psprintf("real values may use %s: run EXPLAIN with them; if not, an index on (%s) would serve", unproven,
-					 columns);
+			psprintf("real parameter values may use index %s: run EXPLAIN with real values; if that index is not "
+					 "used, an index on (%s) would help",
+					 unproven, columns);
 	}
 	else if (is_unsafe(finding->object) || is_unsafe(columns))
 		finding->advice =
-			"a name has a control character, a backslash or a semicolon, or needs the client_encoding UTF8: "
-			"it is not safe to paste";
+			"no statement is offered because it would not be safe to paste: a name contains a control character, a "
+			"backslash or a semicolon, or requires client_encoding UTF8";
 	else if (ha_seems_emptied(wanted->relation))
-		finding->advice = psprintf("it seems tiny for now, which the planner would learn: "
-								   "create an index on (%s) CONCURRENTLY while it is filled",
+		finding->advice = psprintf("the table seems almost empty now, and the planner would record that size: create "
+								   "an index on (%s) CONCURRENTLY when the table is filled",
 								   columns);
 	else if (wanted->partition)
 		finding->advice =
-			psprintf("create an index on (%s) of each partition CONCURRENTLY: on the whole table it would "
-					 "block writers",
+			psprintf("create an index on (%s) CONCURRENTLY on each partition: creating it on the parent table "
+					 "would block writes",
 					 columns);
 	else if (!ha_wanted_takes_all(wanted))
-		finding->advice = psprintf("if no value will ever exceed 2 kB, which it would refuse: "
+		finding->advice = psprintf("the index would reject values larger than 2 kB; if there will never be any, run "
 								   "CREATE INDEX CONCURRENTLY ON %s (%s)",
 								   finding->object, columns);
 	else
 	{
-		finding->advice = "an index slows down writes: check whether an existing one can be extended; it serves "
-						  "no very common value, and no numeric one for an integer column";
+		finding->advice = "an index slows down writes: check whether an existing index can be extended; the index "
+						  "is not used for very common values, or when an integer column is compared with a "
+						  "numeric value";
 		if (wanted->in_order)
-			finding->advice = psprintf("%s; compare the plans of statements with this order and other conditions",
+			finding->advice = psprintf("%s; also compare the plans of statements that have the same ORDER BY but "
+									   "other conditions",
 									   finding->advice);
 		finding->statement = psprintf("CREATE INDEX CONCURRENTLY %s ON %s (%s)", name_of(wanted), finding->object,
 									  columns);
@@ -273,7 +276,7 @@ finding_in_order(HaWanted wanted, double limit)
 		finding->if_uneven = true;
 		finding->pages = Max(2 * NOTICEABLE_COST, 5 * limit);
 		finding->severity = "not checked";
-		finding->figure = "the calls read much, though the plan expects this scan to stop early";
+		finding->figure = "the executions read many pages, although the plan expects this scan to stop early";
 		finding->advice = psprintf("run EXPLAIN ANALYZE with real values; if the filter removes many rows: %s",
 								   finding->statement != NULL ? finding->statement : finding->advice);
 		finding->statement = finding->hypothetical = NULL;
@@ -350,8 +353,8 @@ ha_explain_index_doubt(const HaStatement *statement, HaFinding *finding)
 		strstr(statement->text, psprintf("\"%s\".\"%s\"", schema, name)) != NULL ||
 		!has_namesake(finding->relation, name))
 		return;
-	finding->advice = psprintf("other schemas have a table of this name, and a session may set its own search_path; "
-							   "if the statement means this one: %s",
+	finding->advice = psprintf("other schemas have a table of the same name, and a session may set its own "
+							   "search_path; if the statement uses this table, run %s",
 							   finding->statement);
 	finding->statement = NULL;
 }

@@ -182,7 +182,7 @@ stand_in(Node *node, Stand *stand)
 	call = (FuncExpr *) node;
 	if ((call->funcid == F_CURRENT_SETTING_TEXT || call->funcid == F_CURRENT_SETTING_TEXT_BOOL) &&
 		has_constants_only(call->args))
-		return parameter_for(node, "a setting of the session", stand);
+		return parameter_for(node, "a session setting", stand);
 	if (call->funcretset || type_is_rowtype(call->funcresulttype) || !has_constants_only(call->args) ||
 		!ha_explain_guard_is_foreign(call->funcid) || func_volatile(call->funcid) == PROVOLATILE_VOLATILE)
 		return node;
@@ -221,7 +221,8 @@ analyze(HaPlans *plans, Attempt *attempt)
 	List *queries;
 
 	if (query->commandType == CMD_UTILITY)
-		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED), errmsg("it is a command, which has no plan"));
+		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("the statement is a utility command, which has no plan"));
 	query->queryId = 0;
 	(void) check_access_of((Node *) query, &role);
 	plans->query = copyObject(query);
@@ -328,8 +329,8 @@ guess(Attempt *attempt, Oid known_as, const char *after, Oid type)
 		if (attempt->types[i] == known_as && (after == NULL || stands_after(attempt->text, after, i + 1)))
 		{
 			attempt->types[i] = type;
-			appendStringInfo(&attempt->note, "%s$%d is taken as %s", attempt->note.len > 0 ? "; " : "", i + 1,
-							 format_type_be(type));
+			appendStringInfo(&attempt->note, "%s$%d is assumed to be of type %s", attempt->note.len > 0 ? "; " : "",
+							 i + 1, format_type_be(type));
 			guessed = true;
 		}
 	}
@@ -371,7 +372,8 @@ guess_types(Attempt *attempt, const ErrorData *error)
 			if (attempt->regrouped)
 				return false;
 			appendStringInfo(&attempt->note,
-							 "%sexpressions that are like one of GROUP BY are taken to have its constants",
+							 "%sexpressions that resemble a GROUP BY expression are assumed to have the same "
+							 "constants",
 							 attempt->note.len > 0 ? "; " : "");
 			return attempt->regrouped = true;
 		default:
@@ -388,7 +390,9 @@ note_integers(Attempt *attempt)
 	for (int i = 0; i < attempt->count; i++)
 		some |= attempt->types[i] == INT2OID || attempt->types[i] == INT4OID || attempt->types[i] == INT8OID;
 	if (some)
-		appendStringInfo(&attempt->note, "%swhat is compared with an integer is taken as one: 5.0 would use no index",
+		appendStringInfo(&attempt->note,
+						 "%sparameters compared with an integer are assumed to be integers: a value such as "
+						 "5.0 would not use an index",
 						 attempt->note.len > 0 ? "; " : "");
 }
 
@@ -421,7 +425,7 @@ ha_explain_plan_after(const HaStatement *statement, void (*before)(void *arg), v
 			break;
 		if (ha_limit_was(error))
 		{
-			error->message = psprintf("it took longer than %d s", HA_EXPLAIN_LIMIT_MS / 1000);
+			error->message = psprintf("planning took longer than %d s", HA_EXPLAIN_LIMIT_MS / 1000);
 			break;
 		}
 		attempt.note.data[attempt.note.len = assumed] = '\0';
@@ -435,14 +439,15 @@ ha_explain_plan_after(const HaStatement *statement, void (*before)(void *arg), v
 	MemoryContextSwitchTo(result);
 	*note = pstrdup(attempt.note.data);
 	if (error != NULL)
-		reason = pstrdup(error->message != NULL ? error->message : "an error without a message");
+		reason = pstrdup(error->message != NULL ? error->message : "unknown error");
 	if (error != NULL &&
 		(error->sqlerrcode == ERRCODE_GROUPING_ERROR || error->sqlerrcode == ERRCODE_INVALID_COLUMN_REFERENCE))
-		reason = psprintf("%s: pg_stat_statements has made a parameter of a constant, so that two expressions "
-						  "differ; GROUP BY or ORDER BY the column's number or name would be planned",
+		reason = psprintf("%s: pg_stat_statements replaced constants with parameters, so two equal expressions now "
+						  "differ; the statement could be planned if GROUP BY or ORDER BY used the column's number "
+						  "or name",
 						  reason);
 	else if (error != NULL && error->sqlerrcode == ERRCODE_UNDEFINED_FUNCTION && attempt.count > 0)
-		reason = psprintf("%s: the type of a parameter that stands for a constant may be the cause", reason);
+		reason = psprintf("%s: the cause may be the type of a parameter that replaces a constant", reason);
 	MemoryContextDelete(context);
 	return reason;
 }

@@ -319,7 +319,7 @@ ha_explain_parse(const char *text)
 
 	if (list_length(statements) != 1)
 		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("its text contains %d statements", list_length(statements)));
+				errmsg("the query text contains %d statements", list_length(statements)));
 	statement = linitial_node(RawStmt, statements);
 	switch (nodeTag(statement->stmt))
 	{
@@ -330,7 +330,8 @@ ha_explain_parse(const char *text)
 		case T_MergeStmt:
 			return statement;
 		default:
-			ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED), errmsg("it is a command, which has no plan"));
+			ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("the statement is a utility command, which has no plan"));
 	}
 	return NULL; /* not reached */
 }

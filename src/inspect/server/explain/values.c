@@ -119,14 +119,14 @@ ha_explain_by_calls(const HaStatement *statement, HaFinding *finding)
 	if (finding->spills && !statement->spilled)
 	{
 		finding->severity = "info";
-		finding->figure = psprintf("%s; but no call has written a temporary file so far", finding->figure);
+		finding->figure = psprintf("%s; but no execution has written a temporary file so far", finding->figure);
 	}
 	if (statement->blocks == 0 || statement->blocks * 10 > finding->pages ||
 		strcmp(finding->severity, "not checked") == 0)
 		return;
 	finding->severity = "not checked";
-	finding->advice = psprintf("a call has read only %.0f blocks on average: run EXPLAIN with real values; if that "
-							   "reads the whole table: %s",
+	finding->advice = psprintf("an execution reads only %.0f blocks on average: run EXPLAIN with real values; if that "
+							   "plan reads the whole table: %s",
 							   statement->blocks, finding->statement != NULL ? finding->statement : finding->advice);
 	finding->statement = NULL;
 }

@@ -27,7 +27,8 @@ COMMENT ON COLUMN haops.lock_history.started_at IS 'start of the first wait';
 COMMENT ON COLUMN haops.lock_history.ended_at IS 'last time that one of these sessions was seen waiting';
 COMMENT ON COLUMN haops.lock_history.lasted IS 'time from started_at to ended_at';
 COMMENT ON COLUMN haops.lock_history.database IS 'database of the blocker';
-COMMENT ON COLUMN haops.lock_history.target IS 'locked table, also for the lock of a row; or another locked object';
+COMMENT ON COLUMN haops.lock_history.target IS
+	'locked table (for a row lock, the row''s table), or another locked object';
 COMMENT ON COLUMN haops.lock_history.blocker_pid IS 'process at the head of the chain; NULL: a prepared transaction';
 COMMENT ON COLUMN haops.lock_history.blocker_gid IS 'identifier of the prepared transaction';
 COMMENT ON COLUMN haops.lock_history.blocker_username IS 'user of the blocker';
@@ -35,17 +36,19 @@ COMMENT ON COLUMN haops.lock_history.blocker_application IS 'application_name of
 COMMENT ON COLUMN haops.lock_history.blocker_client IS 'client address of the blocker; local: a Unix socket';
 COMMENT ON COLUMN haops.lock_history.blocker_state IS 'state of the blocker at the first wait';
 COMMENT ON COLUMN haops.lock_history.blocker_query IS
-'its current or last statement at that time, without constants; an earlier one may have taken the lock';
+'current or last statement of the blocker at that time, without constants; an earlier statement may have taken the '
+'lock';
 COMMENT ON COLUMN haops.lock_history.lock_type IS 'type of lock, as in haops.lock_waits';
 COMMENT ON COLUMN haops.lock_history.mode IS 'lock mode that the blocker held';
 COMMENT ON COLUMN haops.lock_history.username IS 'user of the waiting sessions';
 COMMENT ON COLUMN haops.lock_history.application IS 'application_name of the waiting sessions';
 COMMENT ON COLUMN haops.lock_history.query IS 'waiting statement, without constants';
 COMMENT ON COLUMN haops.lock_history.waits IS 'number of waits that were seen';
-COMMENT ON COLUMN haops.lock_history.waits_total IS 'sum of their times';
-COMMENT ON COLUMN haops.lock_history.blocked IS 'most sessions that waited for this blocker at once';
-COMMENT ON COLUMN haops.lock_history.member IS 'server on which it happened';
-COMMENT ON COLUMN haops.lock_history.blocking_id IS 'equal in all rows of one blocking transaction';
+COMMENT ON COLUMN haops.lock_history.waits_total IS 'total duration of these waits';
+COMMENT ON COLUMN haops.lock_history.blocked IS
+	'highest number of sessions that waited for this blocker at the same time';
+COMMENT ON COLUMN haops.lock_history.member IS 'member on which the waits occurred';
+COMMENT ON COLUMN haops.lock_history.blocking_id IS 'identifier shared by all rows of one blocking transaction';
 
 CREATE FUNCTION haops_internal.blockings(OUT pid integer, OUT gid text, OUT database text, OUT username text,
 	OUT application text, OUT target text, OUT blocked integer, OUT first_wait timestamptz, OUT last_wait timestamptz,

@@ -155,7 +155,7 @@ ha_api_history(PG_FUNCTION_ARGS)
 		ereport(WARNING, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("%s is not in shared_preload_libraries: no samples are taken",
 					   ha_shmem == NULL ? "pg_haops" : "pg_stat_statements"),
-				errhint("Add it there, and restart the server."));
+				errhint("Add the library to shared_preload_libraries, and restart the server."));
 	if ((query.kind == HA_ACTIVITY_SESSIONS || query.kind == HA_ACTIVITY_STATEMENTS) && !query.ignore_id && count > 0 &&
 		sees_all())
 		texts = adopt(ha_activity_texts(HA_ACTIVITY_DIRECTORY, &result, &fault), &fault);

@@ -73,7 +73,7 @@ AS $$
 	WHERE toplevel ORDER BY 9 DESC, p.total_ms DESC
 $$;
 COMMENT ON FUNCTION haops.statement_changes IS
-'ranks statements by the time that they lost against a baseline, by default the period before';
+'ranks statements by the extra time that they took compared with a baseline, by default the preceding period';
 
 -- Time spent waiting for locks is left to the rule lock_wait.
 CREATE VIEW haops_internal.recent_statement AS

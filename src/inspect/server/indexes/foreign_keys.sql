@@ -15,7 +15,8 @@ AS $$
 		WHEN live * 8192 >= haops_internal.index_bytes(t.oid) THEN live END -- else the counters have begun anew
 	FROM pg_stat_get_live_tuples(t.oid) AS live
 $$;
-COMMENT ON FUNCTION haops_internal.rows_estimated(pg_catalog.pg_class) IS 'by ANALYZE, or else by the counters';
+COMMENT ON FUNCTION haops_internal.rows_estimated(pg_catalog.pg_class) IS
+	'estimated rows of a table, from ANALYZE or else from the statistics counters';
 
 -- An entry has 12 bytes besides its key, up to 7 more for alignment, and 85 % of the file hold them. Where the rows or
 -- the width of a column are not known, the index is taken to be as large as the table.
@@ -40,7 +41,7 @@ AS $$
 		WHERE a.attrelid = c.oid AND a.attname = ANY (columns)) AS k (width)
 $$;
 COMMENT ON FUNCTION haops_internal.index_bytes_to_come(oid, name[]) IS
-'how large an index of these columns would be, rather too much than too little';
+'estimated size of an index on these columns; errs on the high side';
 
 -- With a name, a statement that is pasted twice builds one index, and can be taken back.
 CREATE FUNCTION haops_internal.index_name(namespace oid, of_table name, columns text) RETURNS text
@@ -74,7 +75,7 @@ AS $$
 		AND arraycontains((i.indkey::smallint[])[0:cardinality(key) - 1], key)
 $$;
 COMMENT ON FUNCTION haops_internal.unfinished_index(oid, smallint[]) IS
-'an index on these columns that somebody has begun: beside it a new one would be a duplicate';
+'an unfinished index on these columns, which a new index would duplicate';
 
 CREATE VIEW haops_internal.unindexed_foreign_keys AS
 	-- Keys of partitioned tables without an index of their own, with the keys of their partitions.
@@ -191,13 +192,14 @@ COMMENT ON COLUMN haops.unindexed_foreign_keys.referenced_table IS 'referenced t
 COMMENT ON COLUMN haops.unindexed_foreign_keys.rows_estimated IS
 'estimated rows of the referencing table, with its partitions; NULL: not known';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.referenced_changes IS
-'rows deleted in the referenced table since its counters started; an update looks for rows only when it changes the
-key';
+'rows deleted in the referenced table since its counters started; updates are not counted, because they search the '
+'referencing table only when they change the key';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.partly_by IS
-'index that begins with one of the columns, which may be enough; with "(invalid)": one that is yet to be finished';
+'index that begins with one of the columns, which may be enough; with "(invalid)": an unfinished index';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.create_statement IS
-'statement that creates the missing index; for a partitioned table several, to be run one after the other;
-NULL: the types of the two sides differ, so that none would serve; or partly_by names an invalid one';
+'statement that creates the missing index; for a partitioned table, several statements to be run one at a time; '
+'NULL: no index would be used because the types of the referencing and referenced columns differ, or partly_by '
+'names an invalid index';
 COMMENT ON COLUMN haops.unindexed_foreign_keys.drop_statement IS
 'statement that drops the new index; on a standby its replay waits for long queries on the table, then cancels them;
 NULL: it would also drop existing indexes of partitions';

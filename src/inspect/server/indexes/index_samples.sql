@@ -7,8 +7,8 @@ CREATE TABLE haops_internal.index_usage_member (
 	member text, is_primary boolean NOT NULL, counted_since timestamptz, taken_at timestamptz, fault text,
 	fed_other_at timestamptz, in_database oid, PRIMARY KEY (in_database, member));
 COMMENT ON TABLE haops_internal.index_usage_member IS
-'members whose index counters were sampled in a database, the start of these counters, and when a standby that is no
-member followed them last';
+'members whose index counters were sampled in a database, when these counters started, and when a standby that is '
+'not a member last replicated from them';
 
 CREATE TABLE haops_internal.index_usage (
 	member text NOT NULL, index_relation oid NOT NULL, scans bigint NOT NULL, tuples_read bigint NOT NULL,

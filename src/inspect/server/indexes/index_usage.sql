@@ -155,7 +155,7 @@ COMMENT ON COLUMN haops.unused_indexes.index IS 'name of the index';
 COMMENT ON COLUMN haops.unused_indexes.verdict IS
 'unused; hardly scanned; serves a foreign key; replaces another; of a partition; used on standbys only;
 insufficient history; unknown: a member did not answer';
-COMMENT ON COLUMN haops.unused_indexes.why IS 'reason of the verdict';
+COMMENT ON COLUMN haops.unused_indexes.why IS 'reason for the verdict';
 COMMENT ON COLUMN haops.unused_indexes.scans IS 'index scans on all members, by queries and by the planner';
 COMMENT ON COLUMN haops.unused_indexes.tuples_read IS 'index entries that these scans returned';
 COMMENT ON COLUMN haops.unused_indexes.last_scan IS 'time of the last scan; NULL before PostgreSQL 16';
@@ -165,7 +165,8 @@ COMMENT ON COLUMN haops.unused_indexes.bytes IS 'size on disk, of all partitions
 COMMENT ON COLUMN haops.unused_indexes.warnings IS 'what to check before you drop the index; NULL: nothing';
 COMMENT ON COLUMN haops.unused_indexes.drop_statement IS 'statement that drops the index; NULL: do not drop it';
 COMMENT ON COLUMN haops.unused_indexes.create_statement IS
-'statement that creates the index again; NULL: not to be dropped, or as in haops.redundant_indexes';
+'statement that recreates the index; NULL: do not drop the index, or see haops.redundant_indexes.create_statement '
+'for other reasons';
 COMMENT ON COLUMN haops.unused_indexes.index_relation IS 'OID of the index';
 
 GRANT SELECT ON haops.unused_indexes TO pg_monitor, haops_operator;

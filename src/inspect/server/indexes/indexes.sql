@@ -23,7 +23,7 @@ AS $$
 		'WHERE NOT indisvalid AND age(xmin) = 0), ''a step has failed: see haops.invalid_indexes''; END$a$')
 $$;
 COMMENT ON FUNCTION haops_internal.attaching(text) IS
-'the last step of a partitioned index, which is taken back unless the index is valid';
+'the last step of creating a partitioned index, which is rolled back unless the index is valid';
 GRANT EXECUTE ON FUNCTION haops_internal.attaching(text) TO pg_monitor, haops_operator;
 
 -- The constants of an expression are read with the rights of whoever runs the statement, and that runs the checks of
@@ -164,7 +164,8 @@ COMMENT ON COLUMN haops.redundant_indexes."table" IS 'name of the table';
 COMMENT ON COLUMN haops.redundant_indexes.index IS
 'index that can be dropped; a partitioned index stands for its partitions';
 COMMENT ON COLUMN haops.redundant_indexes.covered_by IS 'index that replaces it, and is not redundant itself';
-COMMENT ON COLUMN haops.redundant_indexes.verdict IS 'redundant; information: it depends on the queries, see warnings';
+COMMENT ON COLUMN haops.redundant_indexes.verdict IS
+	'redundant; information: whether the index can be dropped depends on the queries, see warnings';
 COMMENT ON COLUMN haops.redundant_indexes.why IS 'why the other index replaces it';
 COMMENT ON COLUMN haops.redundant_indexes.bytes IS 'size on disk, of all partitions';
 COMMENT ON COLUMN haops.redundant_indexes.drop_statement IS 'statement that drops the index';
@@ -279,7 +280,7 @@ COMMENT ON COLUMN haops.invalid_indexes.costs_writes IS 'whether every write to 
 COMMENT ON COLUMN haops.invalid_indexes.bytes IS 'size on disk';
 COMMENT ON COLUMN haops.invalid_indexes.drop_statement IS 'statement that drops the index; NULL: do not drop it';
 COMMENT ON COLUMN haops.invalid_indexes.repair_statement IS
-'statement that makes the index valid; NULL: there is none, or wait';
+'statement that makes the index valid; NULL: there is none, or the index is still being built';
 COMMENT ON COLUMN haops.invalid_indexes.index_relation IS 'OID of the index';
 
 GRANT SELECT ON haops.redundant_indexes, haops.invalid_indexes TO pg_monitor, haops_operator;

@@ -157,7 +157,7 @@ ha_api_index_serves_key(PG_FUNCTION_ARGS)
 		ARR_DIMS(columns)[0] != ARR_DIMS(operators)[0])
 		ereport(ERROR,
 				(errcode(ERRCODE_ARRAY_SUBSCRIPT_ERROR),
-				 errmsg("columns and operators of a key must be two lists of one length")));
+				 errmsg("the column list and the operator list of a key must have the same length")));
 	key.count = ARR_DIMS(columns)[0];
 	key.column = (const int16 *) ARR_DATA_PTR(columns);
 	key.operator=(const Oid *) ARR_DATA_PTR(operators);

@@ -55,10 +55,10 @@ CREATE VIEW haops.lock_waits AS
 COMMENT ON VIEW haops.lock_waits IS 'processes that wait for a lock, each with the process that blocks it';
 COMMENT ON COLUMN haops.lock_waits.pid IS 'waiting process';
 COMMENT ON COLUMN haops.lock_waits.lock_type IS 'type of lock, as in pg_locks; or safe snapshot, or recovery conflict';
-COMMENT ON COLUMN haops.lock_waits.target IS 'locked object, in words';
+COMMENT ON COLUMN haops.lock_waits.target IS 'description of the locked object';
 COMMENT ON COLUMN haops.lock_waits.target_row IS 'ctid of the locked row, if the process waits for a row';
 COMMENT ON COLUMN haops.lock_waits.mode IS 'requested lock mode';
-COMMENT ON COLUMN haops.lock_waits.wait_age IS 'time since the wait started; NULL for the first moment';
+COMMENT ON COLUMN haops.lock_waits.wait_age IS 'time since the wait started; briefly NULL at the start of the wait';
 COMMENT ON COLUMN haops.lock_waits.database IS 'database of the waiting process';
 COMMENT ON COLUMN haops.lock_waits.username IS 'user of the waiting process';
 COMMENT ON COLUMN haops.lock_waits.application IS 'application_name of the waiting process';
@@ -145,7 +145,8 @@ CREATE VIEW haops.blockers AS
 		waits_total, remedy, haops_internal.format_message(remedy_note) AS remedy_note, blocked AS held_up
 	FROM haops_internal.blockers;
 COMMENT ON VIEW haops.blockers IS
-'sessions and prepared transactions that block others and wait for nobody, with the statement that ends them';
+'sessions and prepared transactions that block others and are not blocked themselves, with the statement that '
+'terminates them';
 COMMENT ON COLUMN haops.blockers.pid IS 'blocking process; NULL: a prepared transaction';
 COMMENT ON COLUMN haops.blockers.gid IS 'identifier of the prepared transaction';
 COMMENT ON COLUMN haops.blockers.kind IS 'type of process, as backend_type in pg_stat_activity';
@@ -159,8 +160,8 @@ COMMENT ON COLUMN haops.blockers.query IS 'current statement, or the last one if
 COMMENT ON COLUMN haops.blockers.blocked IS 'number of processes that it blocks, directly or indirectly';
 COMMENT ON COLUMN haops.blockers.longest_wait IS 'longest wait among these processes';
 COMMENT ON COLUMN haops.blockers.waits_total IS 'sum of the waits of these processes';
-COMMENT ON COLUMN haops.blockers.remedy IS 'statement that ends it; NULL: look at remedy_note first';
-COMMENT ON COLUMN haops.blockers.remedy_note IS 'what to find out before you end it';
+COMMENT ON COLUMN haops.blockers.remedy IS 'statement that terminates the session; NULL: see remedy_note';
+COMMENT ON COLUMN haops.blockers.remedy_note IS 'what to do, or what to check before you terminate the session';
 COMMENT ON COLUMN haops.blockers.held_up IS 'deprecated name of blocked';
 
 GRANT SELECT ON haops.lock_waits, haops.lock_tree, haops.blockers TO pg_monitor, haops_operator;

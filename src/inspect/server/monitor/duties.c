@@ -80,7 +80,7 @@ record(Schedule *schedule, const HaDutyRun *run)
 		ereport(WARNING,
 				(errmsg("pg_haops: the monitor could not take its sample of %s in database %u: %s",
 						ha_duty_name[run->duty], run->database, run->text),
-				 errhint("It is tried again later; see the view haops.monitor.")));
+				 errhint("The sample will be tried again later. See the view haops.monitor.")));
 	note(run);
 }
 

@@ -28,18 +28,19 @@ ha_guc_samples_define(void)
 	HA_DUTY_LIST(DEFINE)
 #undef DEFINE
 	DefineCustomIntVariable("pg_haops.history_size", "Disk space for the history of sessions, locks and statements.",
-							"Beyond it, the oldest hours are removed.", &ha_guc_history_size_mb, 256, 1, 1024 * 1024,
-							PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
+							"When the history exceeds this size, the oldest hours are removed.",
+							&ha_guc_history_size_mb, 256, 1, 1024 * 1024, PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_haops.sample_retention", "How long samples are kept.", NULL, &ha_guc_sample_retention_s,
 							7 * DAY_S, 3600, 400 * DAY_S, PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_haops.unused_index_after",
 							"Time without scans after which an index is reported as unused.",
-							"Until all counters cover this period, the verdict is insufficient history.",
+							"Until the counters of all members cover this period, the verdict is "
+							"\"insufficient history\".",
 							&unused_index_after_s, 30 * DAY_S, 0, 400 * DAY_S, PGC_USERSET, GUC_UNIT_S, NULL, NULL,
 							NULL);
 	DefineCustomIntVariable("pg_haops.min_bloat_size",
-							"Reclaimable space from which a bloated table or index is reported.", NULL, &min_bloat_kb,
-							102400, 0, INT_MAX, PGC_USERSET, GUC_UNIT_KB, NULL, NULL, NULL);
-	DefineCustomIntVariable("pg_haops.min_index_size", "Size from which a redundant or unused index is reported.", NULL,
-							&min_index_kb, 1024, 0, INT_MAX, PGC_USERSET, GUC_UNIT_KB, NULL, NULL, NULL);
+							"Minimum reclaimable space for a table or index to be reported as bloated.", NULL,
+							&min_bloat_kb, 102400, 0, INT_MAX, PGC_USERSET, GUC_UNIT_KB, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_haops.min_index_size", "Minimum size for a redundant or unused index to be reported.",
+							NULL, &min_index_kb, 1024, 0, INT_MAX, PGC_USERSET, GUC_UNIT_KB, NULL, NULL, NULL);
 }

@@ -30,7 +30,7 @@ tell_unloaded(int level)
 	if (ha_shmem == NULL)
 		ereport(level, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("pg_haops is not in shared_preload_libraries: no samples are taken"),
-				errhint("Add it there, and restart the server."));
+				errhint("Add pg_haops to shared_preload_libraries, and restart the server."));
 }
 
 Datum
