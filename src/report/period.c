@@ -82,7 +82,7 @@ parse_to(const char *text, int64_t now_us, int64_t from_us, int64_t *wall_us)
 static bool
 refuse(const char *option, const char *text, HaFault *fault)
 {
-	ha_fault(fault, "write 03:10, \"yesterday 22:00\", 2h, 2026-12-24 or \"2026-12-24 03:10+08\"",
+	ha_fault(fault, "specify a time such as 03:10, \"yesterday 22:00\", 2h, 2026-12-24 or \"2026-12-24 03:10+08\"",
 			 "%s: \"%.40s\" is not a valid, unambiguous time", option, text);
 	ha_fault_clean(fault->text);
 	return false;
@@ -97,8 +97,8 @@ ha_report_period_parse(const char *from, const char *to, int64_t now_us, HaRepor
 	if (to != NULL && !parse_to(to, now_us, period->from_us, &period->to_us))
 		return refuse("--to", to, fault);
 	if (period->from_us >= now_us)
-		return ha_fault(fault, "give a time in the past", "the period begins at %s, which has no history yet",
-						ha_moment_text(period->from_us).text);
+		return ha_fault(fault, "specify a time in the past for --from",
+						"the period begins at %s, which is not in the past", ha_moment_text(period->from_us).text);
 	if (period->to_us <= period->from_us)
 		return ha_fault(fault, "--to must be later than --from", "the period from %s to %s is empty",
 						ha_moment_text(period->from_us).text, ha_moment_text(period->to_us).text);

@@ -97,7 +97,8 @@ ha_api_report_in(PG_FUNCTION_ARGS)
 	while (step < lengthof(steps) && strcmp(steps[step].name, text_to_cstring(PG_GETARG_TEXT_PP(1))) != 0)
 		step++;
 	if (step == lengthof(steps))
-		ereport(ERROR, errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("a step of the report is part or merge"));
+		ereport(ERROR, errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("the report step must be \"part\" or \"merge\""));
 	if (name == NULL)
 		ereport(ERROR, errcode(ERRCODE_UNDEFINED_DATABASE), errmsg("database with OID %u does not exist", database));
 	if (!DatumGetBool(

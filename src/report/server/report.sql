@@ -11,7 +11,7 @@ AS $$
 	FROM replace(replace(replace(regexp_replace(coalesce(words, ''), E'[\x01-\x08\x0b-\x1f\x7f]', '?', 'g'),
 		'&', '&amp;'), '<', '&lt;'), '>', '&gt;') e
 $$;
-COMMENT ON FUNCTION haops_internal.report_text(text, boolean) IS 'a text in which nothing is HTML, or Markdown';
+COMMENT ON FUNCTION haops_internal.report_text(text, boolean) IS 'escapes a text for HTML or Markdown';
 
 CREATE FUNCTION haops_internal.report_word(word text, zh boolean) RETURNS text
 LANGUAGE sql STABLE PARALLEL SAFE
@@ -35,7 +35,7 @@ AS $$
 	FROM (SELECT n, p ->> 'time' AS at, (p ->> 'curve')::numeric AS y, max((p ->> 'curve')::numeric) OVER () AS top
 		FROM json_array_elements(points) WITH ORDINALITY AS e (p, n)) AS s
 $$;
-COMMENT ON FUNCTION haops_internal.report_curve(json, boolean) IS 'a line over time';
+COMMENT ON FUNCTION haops_internal.report_curve(json, boolean) IS 'draws a line chart over time';
 
 CREATE FUNCTION haops_internal.report_cell(name text, value text, html boolean) RETURNS text
 LANGUAGE sql IMMUTABLE PARALLEL SAFE
@@ -75,7 +75,7 @@ AS $$
 				FROM json_each_text(line) WITH ORDINALITY AS c (k, v, m))), '' ORDER BY n) AS cells
 		FROM json_array_elements(lines) WITH ORDINALITY AS e (line, n)) AS body
 $$;
-COMMENT ON FUNCTION haops_internal.report_table(json, boolean, boolean) IS 'rows as a table, or as a line';
+COMMENT ON FUNCTION haops_internal.report_table(json, boolean, boolean) IS 'formats rows as a table or a line chart';
 
 CREATE FUNCTION haops_internal.report_panel(title text, content text, html boolean) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
@@ -271,7 +271,8 @@ AS $$
 	FROM ROWS FROM (json_to_recordset(findings) AS ("check" text, severity text, object text, finding text, why text,
 		fix text, undo text, members text, new boolean, label text, database text)) WITH ORDINALITY AS f
 $$;
-COMMENT ON FUNCTION haops_internal.report_findings(json, boolean, boolean) IS 'each with its figure, why, fix and undo';
+COMMENT ON FUNCTION haops_internal.report_findings(json, boolean, boolean) IS
+	'formats the findings, each with its reason, fix and undo';
 
 CREATE FUNCTION haops_internal.report_frame(title text, body text, zh boolean) RETURNS text
 LANGUAGE sql IMMUTABLE PARALLEL SAFE
@@ -286,7 +287,7 @@ AS $$
 $css$)
 $$;
 COMMENT ON FUNCTION haops_internal.report_frame(text, text, boolean) IS
-'the page around it, with the style of the web page';
+'wraps the report in an HTML page, with the style of the web page';
 
 CREATE FUNCTION haops_internal.report_lights(report json, OUT s text, OUT n bigint, OUT count numeric)
 RETURNS SETOF record
@@ -354,11 +355,13 @@ DECLARE
 	body pg_catalog.text;
 BEGIN
 	IF format NOT IN ('html', 'markdown', 'json') OR language NOT IN ('en', 'zh') THEN
-		RAISE EXCEPTION 'a report is html, markdown or json, in en or zh' USING ERRCODE = 'invalid_parameter_value';
+		RAISE EXCEPTION 'the report format must be html, markdown or json, and the language en or zh'
+			USING ERRCODE = 'invalid_parameter_value';
 	ELSIF zh AND getdatabaseencoding() NOT IN ('UTF8', 'SQL_ASCII') THEN
-		RAISE EXCEPTION 'a report in Chinese needs a database in UTF8' USING ERRCODE = 'feature_not_supported';
+		RAISE EXCEPTION 'a report in Chinese requires a database with encoding UTF8'
+			USING ERRCODE = 'feature_not_supported';
 	ELSIF previous ->> 'database' <> current_database() THEN
-		RAISE EXCEPTION 'the previous report is of the database "%": name another file', previous ->> 'database';
+		RAISE EXCEPTION 'the previous report is for database "%": specify another file', previous ->> 'database';
 	ELSIF format = 'json' THEN
 		RETURN report::text || E'\n';
 	END IF;
@@ -427,8 +430,8 @@ AS $$
 		'{}')::json) AS p (kept)
 $$;
 COMMENT ON FUNCTION haops.report(text, text, text) IS
-'the inspection report of this server and this database, as html, markdown or json, in en or zh; with the text of the
-previous one it says what has changed';
+'the inspection report of this server and this database, as html, markdown or json, in en or zh; pass the text of the '
+'previous report to see what has changed';
 
 GRANT EXECUTE ON FUNCTION haops.report(text, text, text), haops_internal.report_sections(),
 	haops_internal.report_rows(json, text), haops_internal.report_check_of(text),

@@ -82,12 +82,13 @@ AS $sections$ VALUES
 	UNION ALL
 	SELECT 'backups', f.*, haops_internal.msg('why.backups') FROM (
 		SELECT 'critical', haops_internal.msg('backups'),
-			haops_internal.msg_join(': ', haops_internal.msg('report.last_backup', haops_internal.msg(state)), reason)
+			haops_internal.msg_join(': ', haops_internal.msg('report.last_backup', haops_internal.msg(state)),
+				haops_internal.msg_cluster(reason))
 		FROM (SELECT * FROM haops.backups WHERE state NOT IN ('copying', 'waiting', 'checking') LIMIT 1) b
 		WHERE state IN ('failed', 'damaged')
 		UNION ALL
 		SELECT 'critical', haops_internal.msg('object.drill', haops_internal.msg(kind)),
-			haops_internal.msg_join(': ', haops_internal.msg('report.drill_failed'), reason)
+			haops_internal.msg_join(': ', haops_internal.msg('report.drill_failed'), haops_internal.msg_cluster(reason))
 		FROM (SELECT DISTINCT ON (kind) * FROM haops.drills WHERE verdict IN ('passed', 'failed')
 			ORDER BY kind, started DESC) d WHERE verdict = 'failed'
 		UNION ALL
@@ -139,16 +140,18 @@ AS $sections$ VALUES
 	FROM haops.statement_changes($6, $5) WHERE mean_ms > 1.5 * baseline_mean_ms AND added_ms > 100
 	ORDER BY added_ms DESC LIMIT 5 $q$),
 (95, 'section.index_advice', false, $q$
-	SELECT (array_agg(s.statement ORDER BY s.place))[1] AS statement, f.object, coalesce(f.statement, f.advice) AS fix
+	SELECT (array_agg(s.statement ORDER BY s.place))[1] AS statement, f.object,
+		coalesce(to_jsonb(f.statement), haops_internal.msg_cluster(f.advice)) AS fix
 	FROM haops_internal.report_planned($7) s, haops.explain_findings(s.queryid) f
 	WHERE f.finding = 'missing index' AND s."user" IN (f."user", quote_ident(f."user"))
 	GROUP BY 2, 3 ORDER BY min(s.place) $q$),
 (100, 'section.plans', false, $q$
 	SELECT s.statement,
-		left(coalesce(replace(replace( -- a name may have an apostrophe
+		coalesce(to_jsonb(left(replace(replace( -- a name may have an apostrophe
 			regexp_replace(e.plan, '("[^"]*")|''(?:[^'']|'''')*''', chr(92) || '1' || chr(1), 'g'),
-			'"' || chr(1), '"'), chr(1), '''...'''),
-			regexp_replace(e.note, '(: |value )".*', chr(92) || '1...')), 4000) AS plan
+			'"' || chr(1), '"'), chr(1), '''...'''), 4000)),
+			haops_internal.msg_cluster(left(regexp_replace(e.note, '(: |value )".*', chr(92) || '1...'), 4000)))
+		AS plan
 	FROM (SELECT * FROM haops_internal.report_planned($7) WHERE place <= 5) s,
 		LATERAL (SELECT * FROM haops.explain(s.queryid) x -- another role may have another plan, and another text
 			WHERE s."user" IN (x."user", quote_ident(x."user")) AND x.database = current_database()
@@ -210,7 +213,8 @@ AS $sections$ VALUES
 (190, 'section.drills', false, $q$
 	SELECT date_trunc('second', started)::text AS "time", haops_internal.msg(kind) AS kind,
 		haops_internal.msg(verdict) AS state,
-		date_trunc('milliseconds', coalesce(outage, duration))::text AS duration, reason AS message
+		date_trunc('milliseconds', coalesce(outage, duration))::text AS duration,
+		haops_internal.msg_cluster(reason) AS message
 	FROM haops.drills ORDER BY started DESC LIMIT 10 $q$),
 (200, 'section.settings', false, $q$
 	SELECT name || coalesce(' (' || unit || ')', '') AS name,
@@ -223,7 +227,8 @@ CREATE FUNCTION haops_internal.report_object_sections() RETURNS integer[]
 LANGUAGE sql IMMUTABLE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 RETURN '{95, 100, 120, 130, 140, 150}'::integer[];
-COMMENT ON FUNCTION haops_internal.report_object_sections() IS 'the sections that each database gives of itself';
+COMMENT ON FUNCTION haops_internal.report_object_sections() IS
+	'the sections that each database provides about its own objects';
 
 CREATE FUNCTION haops_internal.report_object_checks(OUT "check" text, OUT sees_server boolean) RETURNS SETOF record
 LANGUAGE sql IMMUTABLE PARALLEL SAFE ROWS 20
@@ -245,7 +250,7 @@ AS $$
 	WHERE t.rule = $1
 $$;
 COMMENT ON FUNCTION haops_internal.report_check_of(text) IS
-'the check that looks at the same as a rule: what it finds is not counted once more as an alert';
+'the check that covers the same problem as an alert rule; its findings are not counted again as alerts';
 
 CREATE FUNCTION haops_internal.report_format(lines json, zh boolean) RETURNS json
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
@@ -279,7 +284,8 @@ AS $$
 	WHERE number = ANY (haops_internal.report_object_sections()) AND NOT pg_is_in_recovery()
 		AND (number NOT IN (95, 100) OR EXISTS (SELECT FROM haops_internal.report_planned(statements)))
 $$;
-COMMENT ON FUNCTION haops_internal.report_object_queries(json) IS 'the sections that another database has to give';
+COMMENT ON FUNCTION haops_internal.report_object_queries(json) IS
+	'the queries of the sections that another database must provide';
 
 CREATE FUNCTION haops_internal.report_object_results(statements json,
 	OUT number integer, OUT lines text, OUT error text)
@@ -288,7 +294,7 @@ LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE ROWS 6
 SET search_path = pg_catalog, pg_temp
 SET max_parallel_workers_per_gather = 0
 AS 'MODULE_PATHNAME', 'ha_api_report_object_results';
-COMMENT ON FUNCTION haops_internal.report_object_results(json) IS 'their rows as JSON, or their errors';
+COMMENT ON FUNCTION haops_internal.report_object_results(json) IS 'the rows of those sections as JSON, or their errors';
 
 CREATE FUNCTION haops_internal.report_object_rows(statements json) RETURNS jsonb
 LANGUAGE sql VOLATILE PARALLEL UNSAFE
@@ -297,11 +303,11 @@ AS $$
 	SELECT coalesce(jsonb_object_agg(key, value), '{}')
 	FROM haops_internal.report_object_results(coalesce(statements, '{}')),
 		jsonb_each(haops_internal.report_section(number, lines::json, CASE
-			WHEN pg_has_role('pg_read_all_stats', 'USAGE') THEN to_jsonb(error)
+			WHEN pg_has_role('pg_read_all_stats', 'USAGE') THEN haops_internal.msg_cluster(error)
 			ELSE haops_internal.msg('report.no_privilege') END))
 $$;
 COMMENT ON FUNCTION haops_internal.report_object_rows(json) IS
-'the sections that this database gives to the report of another one';
+'the sections that this database provides for the report of another database';
 
 GRANT EXECUTE ON FUNCTION haops_internal.report_section(integer, json, jsonb),
 	haops_internal.report_object_queries(json), haops_internal.report_object_results(json),
@@ -368,7 +374,7 @@ BEGIN
 						history_from), period_to, history_from, statements;
 			END IF;
 		EXCEPTION WHEN OTHERS THEN
-			obstacle := to_jsonb(left(SQLERRM, 300));
+			obstacle := haops_internal.msg_cluster(left(SQLERRM, 300));
 		END;
 		sections := sections || haops_internal.report_section(section.number, found_rows, obstacle);
 	END LOOP;
@@ -376,7 +382,7 @@ BEGIN
 		CASE scope WHEN 'all' THEN haops_internal.readable(statements::text) END));
 END
 $$;
-COMMENT ON FUNCTION haops_internal.report_rows(json, text) IS 'the sections that this database gives to a report';
+COMMENT ON FUNCTION haops_internal.report_rows(json, text) IS 'the sections that this database provides for a report';
 
 -- The owner of a database without the extension may have a schema haops. Then this transaction fails at once.
 CREATE FUNCTION haops_internal.with_extension(fix text) RETURNS text
@@ -409,7 +415,10 @@ AS $$
 				CASE WHEN object IS NULL THEN findings END AS more,
 				CASE WHEN octet_length((messages - '{fix,undo}'::text[])::text) < 8000 -- only the English text is cut
 				THEN haops_internal.report_format(json_build_array(json_build_object('object', messages -> 'object',
-					'finding', haops_internal.msg_join('; ', messages -> 'finding', hints),
+					'finding', haops_internal.msg_join('; ', CASE messages #>> '{finding, 0}'
+						WHEN 'check.failed' THEN haops_internal.msg('check.failed',
+							haops_internal.msg_cluster(messages #>> '{finding, 1}'))
+						ELSE messages -> 'finding' END, hints),
 					'why', haops_internal.msg('why.' || "check"))), true) -> 0 END AS chinese
 			FROM haops_internal.inspect_findings('20 s', '3 min', 20, ARRAY(
 					SELECT "check" FROM haops_internal.report_object_checks()

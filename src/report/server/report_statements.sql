@@ -58,7 +58,8 @@ AS $$
 	FROM json_array_elements(statements -> 'planned') WITH ORDINALITY AS e (s, n)
 	WHERE (s ->> 'datid')::oid = (SELECT oid FROM pg_database WHERE datname = current_database())
 $$;
-COMMENT ON FUNCTION haops_internal.report_planned(json) IS 'those of them that are planned in this database';
+COMMENT ON FUNCTION haops_internal.report_planned(json) IS
+	'the statements of the report that are planned in this database';
 
 CREATE FUNCTION haops_internal.report_statements_obstacle(statements json, with_counters boolean)
 RETURNS jsonb
@@ -75,7 +76,7 @@ AS $$
 		AS l (none_listed, no_texts)
 $$;
 COMMENT ON FUNCTION haops_internal.report_statements_obstacle(json, boolean) IS
-'why they cannot be listed; NULL: they can';
+'why the report cannot list statements; NULL: it can';
 
 GRANT EXECUTE ON FUNCTION haops_internal.report_statements(timestamptz, timestamptz, boolean, text),
 	haops_internal.report_planned(json), haops_internal.report_statements_obstacle(json, boolean)
