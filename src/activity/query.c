@@ -71,7 +71,7 @@ add_segment(const HaActivityQuery *query, const HaActivitySegment *segment, HaAc
 		ok = add_block(query, &block, result) && (query->step_ms > 0 || fold_if_large(result));
 	free(data);
 	if (!ok)
-		return ha_fault(fault, "Choose a shorter period", "the history of this period has too many different rows");
+		return ha_fault(fault, "Choose a shorter period", "the history of this period has too many distinct rows");
 	return query->cancelled == NULL || !query->cancelled() || ha_fault(fault, NULL, "reading the history was canceled");
 }
 

@@ -106,12 +106,12 @@ ha_job_launch(HaJob *job)
 	bool gave_way = false;
 
 	if (is_running(&abandoned) && abandoned_database == job->database)
-		return "an earlier job in this database cannot be ended";
+		return "could not terminate an earlier background worker in this database";
 	if (!is_available(job->database))
 		return NULL;
 	handle = start_job();
 	if (handle == NULL)
-		return "there is no free background worker; raise max_worker_processes";
+		return "no background worker slot is free; raise max_worker_processes";
 	while (is_running(&handle))
 	{
 		gave_way = gave_way || ShutdownRequestPending || ha_job_is_in_the_way(job->database);
@@ -128,10 +128,11 @@ ha_job_launch(HaJob *job)
 	if (ha_clock_boot_us() > limit_us)
 	{
 		job->cpu_us = LIMIT_US;
-		return "its worker took too long";
+		return "the background worker timed out";
 	}
 	if (gave_way || !is_available(job->database))
 		return NULL;
-	return job->state == HA_DATABASE_NOT_CHECKED ? "its worker could not log in; a catalog may be locked" :
-												   "its worker ended early; see the server's log";
+	return job->state == HA_DATABASE_NOT_CHECKED ?
+		"the background worker could not connect to the database; a system catalog may be locked" :
+		"the background worker exited unexpectedly; see the server log";
 }

@@ -140,7 +140,7 @@ start_worker(dsm_segment *segment)
 	{
 		if (ha_clock_boot_us() > until_us)
 			ereport(ERROR, errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
-					errmsg("there is no free background worker; raise max_worker_processes"));
+					errmsg("no background worker slot is free; raise max_worker_processes"));
 		pause_briefly();
 	}
 	return handle;
@@ -176,7 +176,7 @@ receive(shm_mq_handle *queue, Oid database, int32 limit_ms)
 	}
 	if (result != SHM_MQ_SUCCESS)
 		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("the worker in database \"%s\" ended early; see the server's log", name));
+				errmsg("the background worker in database \"%s\" exited unexpectedly; see the server log", name));
 	appendBinaryStringInfo(message, data, (int) bytes);
 	return message;
 }
