@@ -163,7 +163,8 @@ say_followed(HaNotification *end, const HaNotification *next, HaLanguage languag
 {
 	HaText text = ha_text(end->summary, sizeof(end->summary));
 
-	ha_text_format(&text, language == HA_LANGUAGE_ZH ? "%s 已结束，随后发生了 %s" : "%s has ended, and %s follows it",
+	ha_text_format(&text,
+				   language == HA_LANGUAGE_ZH ? "%s 已结束，随后发生了 %s" : "%s has ended, and was followed by %s",
 				   end->rule, next->rule);
 	end->description[0] = '\0';
 }
@@ -379,7 +380,8 @@ ha_alertmanager_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reaso
 	take_body(answer, body);
 	verdict = relays_refusal(answer) ? HA_VERDICT_BROKEN : HA_VERDICT_DELIVERED;
 	ha_text_format(&text,
-				   verdict == HA_VERDICT_BROKEN ? "the receiver can't pass it on (HTTP %d)%s" : "taken (HTTP %d)%s",
+				   verdict == HA_VERDICT_BROKEN ? "the receiver could not forward the message (HTTP %d)%s" :
+												  "taken (HTTP %d)%s",
 				   answer->status, body[0] != '\0' ? ": " : "");
 	add_body(&text, body);
 	return verdict;

@@ -32,14 +32,14 @@ word_of(const char *value, const char *const *words, int count)
 static const char *
 take_switch(const char *value, bool *on)
 {
-	return ha_quantity_bool(value, on) != NULL ? "it must be on or off" : NULL;
+	return ha_quantity_bool(value, on) != NULL ? "the value must be on or off" : NULL;
 }
 
 static const char *
 take_text(const char *value, char *text, size_t size)
 {
 	if (strlen(value) >= size)
-		return "it is too long";
+		return "the value is too long";
 	memcpy(text, value, strlen(value) + 1);
 	return NULL;
 }
@@ -53,11 +53,11 @@ take_seconds(const char *value, int32_t most, int32_t *seconds)
 
 	if (wrong != NULL)
 	{
-		snprintf(sentence, sizeof(sentence), "it %s (the maximum is 86400 seconds)", wrong);
+		snprintf(sentence, sizeof(sentence), "the value %s (the maximum is 86400 seconds)", wrong);
 		return sentence;
 	}
 	if (ms < 0 || ms > (int64_t) most * 1000)
-		return "it must be between 0 and 86400 seconds";
+		return "the value must be between 0 and 86400 seconds";
 	*seconds = (int32_t) ((ms + 999) / 1000);
 	return NULL;
 }
@@ -74,16 +74,16 @@ take_list(const char *value, char *list, size_t size_of_one, uint32_t most, uint
 		if (length > 0)
 		{
 			if (*count == most)
-				return "there are too many of them";
+				return "the list has too many entries";
 			if (length >= size_of_one)
-				return "one of them is too long";
+				return "an entry of the list is too long";
 			memcpy(list + *count * size_of_one, value, length);
 			list[*count * size_of_one + length] = '\0';
 			(*count)++;
 		}
 		value += length + (value[length] != '\0');
 	}
-	return *count == 0 ? "there is none" : NULL;
+	return *count == 0 ? "the list is empty" : NULL;
 }
 
 /* Who is mentioned: open ids, mobile numbers, user ids. */
@@ -95,7 +95,7 @@ take_calls(HaChannel *channel, const char *value)
 	for (uint32_t i = 0; wrong == NULL && i < channel->at_count; i++)
 		for (const char *c = channel->at[i]; *c != '\0'; c++)
 			if (!isalnum((unsigned char) *c) && strchr("_-+.@", *c) == NULL)
-				wrong = "one of them is not an id";
+				wrong = "an entry of the list is not a user ID or a mobile number";
 	return wrong;
 }
 
@@ -120,7 +120,18 @@ take_name(const char *value, char name[HA_CHANNEL_NAME_SIZE])
 
 	for (char *c = name; *c != '\0'; c++)
 		*c = (char) tolower((unsigned char) *c);
-	return wrong != NULL || !ha_channel_is_name(name) ? "it must be the name of a channel: a-z, 0-9, _ and -" : NULL;
+	return wrong != NULL || !ha_channel_is_name(name) ?
+		"the value must be a channel name, which consists of a-z, 0-9, _ and -" :
+		NULL;
+}
+
+static const char *
+with_type_names(const char *error)
+{
+	static char sentence[200];
+
+	snprintf(sentence, sizeof(sentence), "%s; valid types are:%s", error, HA_CHANNEL_TYPE_NAMES);
+	return sentence;
 }
 
 static const char *
@@ -136,18 +147,18 @@ take_word(HaChannel *channel, const char *key, const char *value)
 			if (strcasecmp(ha_channel_type_name((HaChannelType) word), value) == 0)
 				break;
 		channel->type = (HaChannelType) word;
-		return word == HA_CHANNEL_TYPE_COUNT ? "it must be one of:" HA_CHANNEL_TYPE_NAMES : NULL;
+		return word == HA_CHANNEL_TYPE_COUNT ? with_type_names("unknown channel type") : NULL;
 	}
 	if (strcasecmp(key, "severity") == 0)
 	{
 		word = word_of(value, severities, 4);
 		channel->severity = word < 0 ? HA_SEVERITY_INFO : (HaSeverity) word;
-		return word < 0 ? "it must be info, warning, critical or none" : NULL;
+		return word < 0 ? "the value must be info, warning, critical or none" : NULL;
 	}
 	word = word_of(value, languages, 2);
 	channel->has_language = word >= 0;
 	channel->language = word == 1 ? HA_LANGUAGE_ZH : HA_LANGUAGE_EN;
-	return word < 0 ? "it must be en or zh" : NULL;
+	return word < 0 ? "the value must be en or zh" : NULL;
 }
 
 const char *
@@ -175,7 +186,7 @@ ha_channel_set(HaChannel *channel, const char *key, const char *value)
 	{
 		bytes = ha_text_char_bytes(value + i, strlen(value + i));
 		if (bytes == 0 || (unsigned char) value[i] < ' ')
-			return "its value is not valid text in UTF-8";
+			return "the value is not valid UTF-8, or contains a control character";
 	}
 	if (strcasecmp(key, "type") == 0 || strcasecmp(key, "severity") == 0 || strcasecmp(key, "language") == 0)
 		return take_word(channel, key, value);
@@ -198,7 +209,7 @@ ha_channel_set(HaChannel *channel, const char *key, const char *value)
 		return take_calls(channel, value);
 	if (strcasecmp(key, "to") == 0)
 		return take_list(value, channel->to[0], sizeof(channel->to[0]), HA_CHANNEL_TO_MAX, &channel->to_count);
-	return "there is no key of that name";
+	return "unknown key";
 }
 
 /* ---- The whole ---- */
@@ -209,12 +220,12 @@ check_mail(const HaChannel *channel)
 	if (!is_mail_address(channel->from))
 		return "\"from\" must be a mail address";
 	if (channel->to_count == 0)
-		return "\"to\" is missing: the recipients' mail addresses";
+		return "\"to\" is missing: specify the recipients' mail addresses";
 	for (uint32_t i = 0; i < channel->to_count; i++)
 		if (!is_mail_address(channel->to[i]))
 			return "\"to\" must be mail addresses, separated by commas";
 	if (strspn(channel->auth, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-") != strlen(channel->auth))
-		return "\"auth\" must be the name of a method, as LOGIN or PLAIN";
+		return "\"auth\" must be an authentication method, such as LOGIN or PLAIN";
 	return ha_webhook_check_mail_url(channel->url);
 }
 
@@ -232,12 +243,12 @@ static const char *
 check_access(const HaChannel *channel)
 {
 	if ((channel->type == HA_CHANNEL_FEISHU || channel->type == HA_CHANNEL_DINGTALK) && !is_bare_word(channel->secret))
-		return "\"secret\" contains a blank, a stray quote, one of # ; , or a character that is not ASCII;"
-			   " a comment needs a blank before its #";
+		return "\"secret\" contains a space, a quote, a non-ASCII character or one of # ; , (a comment needs a "
+			   "space before its #)";
 	if (channel->token[0] != '\0' && (channel->type != HA_CHANNEL_WEBHOOK || channel->user[0] != '\0'))
-		return "\"token\" is for the type webhook, in place of \"user\" and \"password\"";
+		return "\"token\" requires type = webhook, and cannot be combined with \"user\"";
 	if (strchr(channel->token, ' ') != NULL)
-		return "\"token\" contains a blank: give it without the word Bearer";
+		return "\"token\" contains a space: specify the token without the word Bearer";
 	if (channel->proxy[0] != '\0' && strncasecmp(channel->proxy, "http://", 7) != 0)
 		return "\"proxy\" must have the form http://HOST:PORT or http://USER:PASSWORD@HOST:PORT";
 	return NULL;
@@ -259,13 +270,13 @@ static const char *
 check(const HaChannel *channel)
 {
 	if (channel->type == HA_CHANNEL_TYPE_COUNT)
-		return "\"type\" is missing; it is one of:" HA_CHANNEL_TYPE_NAMES;
+		return with_type_names("\"type\" is missing");
 	if (channel->url[0] == '\0')
 		return "\"url\" is missing";
 	if (channel->ca_file[0] != '\0' && channel->ca_file[0] != '/')
 		return "\"ca_file\" must be an absolute path";
 	if (strcmp(channel->fallback, channel->name) == 0 && channel->fallback[0] != '\0')
-		return "a channel can't be its own fallback";
+		return "a channel cannot be its own fallback";
 	if (check_access(channel) != NULL)
 		return check_access(channel);
 	if (channel->type == HA_CHANNEL_MAIL)
@@ -371,7 +382,7 @@ take_line(HaChannel *channel, char *line, const char **key)
 	if (wrong == NULL || strcasecmp(*key, "keyword") == 0) /* a keyword of 1.0 may begin with a quote */
 		wrong = ha_channel_set(channel, *key, value);
 	if (wrong != NULL && (!is_ascii(*key) || (!free_text && !is_ascii(value))))
-		return "it has a character that is not ASCII, such as a no-break space or a full-width letter";
+		return "the line contains a non-ASCII character, such as a no-break space or a full-width letter";
 	return wrong;
 }
 
@@ -405,7 +416,7 @@ ha_channel_parse(const char *name, const char *text, size_t length, HaChannel *c
 
 		key = "";
 		if (bytes >= sizeof(line) || memchr(text + at, '\0', bytes) != NULL)
-			wrong = "the line is too long, or no text";
+			wrong = "the line is too long, or contains a zero byte";
 		else
 		{
 			memcpy(line, text + at, bytes);
@@ -458,11 +469,13 @@ say_missing(const char *directory, const char *name, HaFault *fault)
 	DIR *dir = opendir(directory);
 	char similar[HA_CHANNEL_NAME_SIZE];
 
-	ha_fault(fault, NULL, "%s.conf is not there", name);
+	ha_fault(fault, NULL, "%s.conf does not exist", name);
 	for (struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;)
 	{
 		if (name_of(entry->d_name, similar) && strcmp(similar, name) == 0)
-			ha_fault(fault, NULL, "rename %s: a name has up to 31 of a-z 0-9 _ -, and then .conf in lower case",
+			ha_fault(fault, NULL,
+					 "rename file \"%s\": the name must be up to 31 characters from a-z, 0-9, _ and "
+					 "-, followed by .conf in lower case",
 					 entry->d_name);
 	}
 	if (dir != NULL)
@@ -530,7 +543,7 @@ ha_channel_list(const char *directory, char names[HA_CHANNELS_MAX][HA_CHANNEL_NA
 		return 0;
 	if (dir == NULL)
 	{
-		ha_fault(fault, NULL, "the directory of channels can't be read: %s", strerror(errno));
+		ha_fault(fault, NULL, "could not read the channel directory: %s", strerror(errno));
 		return -1;
 	}
 	/* A file x.CONF is only reported, so it must not take the place of a channel. */
@@ -549,7 +562,7 @@ ha_channel_list(const char *directory, char names[HA_CHANNELS_MAX][HA_CHANNEL_NA
 	}
 	closedir(dir);
 	if (files > count && count == HA_CHANNELS_MAX)
-		ha_fault(fault, NULL, "a node has at most %d channels: those after %s in the alphabet get nothing", count,
+		ha_fault(fault, NULL, "a node can have at most %d channels: channels that sort after \"%s\" are ignored", count,
 				 names[count - 1]);
 	return count;
 }

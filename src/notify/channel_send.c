@@ -106,7 +106,7 @@ ha_channel_send(HaWebhook *hook, const HaChannel *channel, const HaNotificationB
 		ha_card_keep_exact(&exact, types[channel->type].altered[plain]);
 	told = body != NULL ? fit(&layout, &length) : 0;
 	if (told == 0)
-		snprintf(reason, size, "the message could not be laid out");
+		snprintf(reason, size, "could not format the message");
 	else if (!begin(hook, &layout, length, now, reason, size))
 		told = 0;
 	if (body != NULL)

@@ -160,10 +160,10 @@ static const HaCode codes[] = {
 	{400102, HA_VERDICT_BROKEN, "the robot was stopped"},
 	{400013, HA_VERDICT_BROKEN, "the robot's group was dissolved"},
 	{400106, HA_VERDICT_BROKEN, "the robot was removed"},
-	{40035, HA_VERDICT_PLAIN, "the robot can't read the message"},
-	{43002, HA_VERDICT_BROKEN, "the address is not that of a robot"},
-	{43004, HA_VERDICT_BROKEN, "the address is not that of a robot"},
-	{400105, HA_VERDICT_PLAIN, "the robot does not know this kind of message"},
+	{40035, HA_VERDICT_PLAIN, "the robot could not parse the message"},
+	{43002, HA_VERDICT_BROKEN, "the address is not a robot's webhook URL"},
+	{43004, HA_VERDICT_BROKEN, "the address is not a robot's webhook URL"},
+	{400105, HA_VERDICT_PLAIN, "the robot does not support this message type"},
 };
 
 /* One code for three refusals; only the words tell them apart. */
@@ -184,7 +184,7 @@ refused_by_rule(const char *message, const HaWebhookAnswer *answer, int64_t wall
 	else if (ha_foreign_says(message, HA_FOREIGN_ROBOT_ADDRESS))
 		snprintf(reason, size, "the robot does not accept this machine's address (code 310000)");
 	else
-		snprintf(reason, size, "one of the robot's rules refuses the message (code 310000)");
+		snprintf(reason, size, "one of the robot's security settings rejected the message (code 310000)");
 	return HA_VERDICT_BROKEN;
 }
 

@@ -155,7 +155,7 @@ ha_feishu_layout(HaLayout *layout)
 /* The codes that mean something to us; any other but 0 is a refusal without a known reason. */
 static const HaCode codes[] = {
 	{0, HA_VERDICT_DELIVERED, "taken"},
-	{9499, HA_VERDICT_PLAIN, "the robot can't read the message"},
+	{9499, HA_VERDICT_PLAIN, "the robot could not parse the message"},
 	{11232, HA_VERDICT_THROTTLE, "the robot's rate limit is reached"},
 	{11246, HA_VERDICT_PLAIN, "the robot refuses the card"},
 	{19001, HA_VERDICT_BROKEN, "the robot's address is wrong or was removed"},

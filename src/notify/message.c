@@ -117,9 +117,9 @@ take_notification(const json_t *object, HaLanguage language, HaNotification *not
 	if (!json_is_object(object))
 		return "a notification is not a JSON object";
 	if (kind < 0)
-		return "a notification is of no known kind";
+		return "a notification has an unknown kind";
 	if (severity < 0)
-		return "a notification has no known severity";
+		return "a notification has an unknown severity";
 	notification->kind = (HaNotificationKind) kind;
 	notification->severity = (HaSeverity) severity;
 	notification->mended = json_is_true(json_object_get(object, "mended"));
@@ -134,7 +134,7 @@ take_notification(const json_t *object, HaLanguage language, HaNotification *not
 	notification->starts_us = time_of(object, "starts_us");
 	notification->ends_us = time_of(object, "ends_us");
 	take_labels(json_object_get(object, "labels"), notification);
-	return is_id(notification->id) ? NULL : "a notification has no id";
+	return is_id(notification->id) ? NULL : "a notification has no valid ID";
 }
 
 static const char *
@@ -145,9 +145,9 @@ take_batch(const json_t *root, HaLanguage language, HaNotificationBatch *batch)
 	const char *wrong = NULL;
 
 	if (!json_is_object(root))
-		return "it is not a JSON object";
+		return "the message is not a JSON object";
 	if (json_array_size(notifications) == 0)
-		return "it has no notifications";
+		return "the message contains no notifications";
 	take_text(root, "channel", batch->channel, sizeof(batch->channel));
 	batch->more = more > 0 && more < INT32_MAX ? (uint32_t) more : 0;
 	for (size_t i = 0; i < json_array_size(notifications) && i < HA_NOTIFICATIONS_MAX && wrong == NULL; i++)
@@ -169,7 +169,7 @@ ha_message_read(const char *json, size_t length, HaLanguage language, HaNotifica
 	memset(batch, 0, sizeof(*batch));
 	if (root == NULL)
 	{
-		snprintf(why, why_size, "no JSON, byte %d: %s", error.position, error.text);
+		snprintf(why, why_size, "invalid JSON at byte %d: %s", error.position, error.text);
 		return false;
 	}
 	wrong = take_batch(root, language, batch);

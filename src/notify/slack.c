@@ -128,7 +128,7 @@ ha_slack_judge(const HaWebhookAnswer *answer, int64_t wall_s, char *reason, size
 	(void) wall_s;
 	if (answer->arrived && answer->status == 400)
 	{
-		snprintf(reason, size, "the receiver can't read the message (HTTP 400)");
+		snprintf(reason, size, "the receiver could not parse the message (HTTP 400)");
 		return HA_VERDICT_PLAIN;
 	}
 	if (ha_channel_judge_status(answer, &verdict, reason, size))

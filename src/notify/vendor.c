@@ -79,8 +79,8 @@ ha_channel_clocks_differ(const HaWebhookAnswer *answer, int64_t wall_s, char *re
 	if (answer->date_s == 0 || (skew_s > -3000 && skew_s < 3000))
 		return false;
 	snprintf(reason, size,
-			 "clock skew: this machine's clock is %" PRId64 " seconds %s the robot's, so it refuses the signature",
-			 skew_s < 0 ? -skew_s : skew_s, skew_s < 0 ? "behind" : "ahead of");
+			 "clock skew: this machine's clock is %" PRId64 " seconds %s, so the robot rejects the signature",
+			 skew_s < 0 ? -skew_s : skew_s, skew_s < 0 ? "behind the robot's clock" : "ahead of the robot's clock");
 	return true;
 }
 

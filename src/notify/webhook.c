@@ -86,8 +86,8 @@ ha_webhook_begin(HaWebhook *hook, const HaWebhookRequest *request, HaNow now, ch
 
 	assert(hook->easy == NULL);
 	if (wrong == NULL && request->mail != NULL && !has_smtp())
-		wrong = "this machine's libcurl was built without SMTP: install the full one,"
-				" such as libcurl instead of libcurl-minimal";
+		wrong = "this machine's libcurl was built without SMTP: install the full package, such as libcurl instead "
+				"of libcurl-minimal";
 	if (wrong != NULL)
 	{
 		snprintf(error, error_size, "%s", wrong);
@@ -103,12 +103,12 @@ ha_webhook_begin(HaWebhook *hook, const HaWebhookRequest *request, HaNow now, ch
 	hook->error[0] = '\0';
 	snprintf(hook->url, sizeof(hook->url), "%s", request->url);
 	hook->easy = curl_easy_init();
-	wrong = hook->easy != NULL ? ha_webhook_set_up(hook, request) : "memory";
+	wrong = hook->easy != NULL ? ha_webhook_set_up(hook, request) : "out of memory";
 	if (wrong == NULL && !ha_webhook_start_thread(&hook->thread, perform, hook))
-		wrong = "thread";
+		wrong = "could not create a thread";
 	if (wrong != NULL)
 	{
-		snprintf(error, error_size, "libcurl can't be set up: %s.", wrong);
+		snprintf(error, error_size, "could not set up libcurl: %s", wrong);
 		ha_webhook_release(hook);
 	}
 	return wrong == NULL;
@@ -134,11 +134,11 @@ say_failure(const HaWebhook *hook, CURLcode code, HaWebhookAnswer *answer)
 	const char *path = host != NULL ? strchr(host + 3, '/') : NULL;
 
 	if (hook->refused)
-		said = "its address is not public, and the channel's file does not have local = on";
+		said = "the receiver's address is not public, and the channel's file does not have local = on";
 	else if (code == CURLE_ABORTED_BY_CALLBACK)
 		said = "the request timed out";
 	else if (hook->proxied && (code == CURLE_COULDNT_RESOLVE_PROXY || code == CURLE_COULDNT_CONNECT))
-		said = "the proxy can't be reached"; /* libcurl may quote it, with its password */
+		said = "could not connect to the proxy"; /* libcurl may quote it, with its password */
 	else if (path != NULL && path[1] != '\0' && strstr(said, path + 1) != NULL)
 		said = curl_easy_strerror(code);
 	snprintf(answer->error, sizeof(answer->error), "%s", said);

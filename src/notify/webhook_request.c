@@ -25,16 +25,16 @@ ha_webhook_check_url(const char *url, bool local)
 	bool http = strncasecmp(url, "http://", 7) == 0;
 
 	if (strlen(url) > HA_WEBHOOK_URL_MAX)
-		return "The URL is too long.";
+		return "the URL is too long";
 	if (!https && !http)
-		return "The URL does not begin with https://.";
+		return "the URL must begin with https://";
 	for (const char *c = url; *c != '\0'; c++)
 		if (*c <= ' ' || *c > '~' || *c == '#')
-			return "The URL contains a character that must be percent-encoded.";
+			return "the URL contains a character that must be percent-encoded";
 	if (strstr(url, "//")[2 + strcspn(strstr(url, "//") + 2, "/?@")] == '@')
-		return "The URL has a user or a password: give them by the keys user and password.";
+		return "the URL contains a user name or a password: specify them with the keys \"user\" and \"password\"";
 	if (http && !local)
-		return "The URL begins with http://, which is allowed for local receivers only (local = on).";
+		return "the URL begins with http://, which is allowed only for local receivers (local = on)";
 	return NULL;
 }
 
@@ -42,14 +42,14 @@ const char *
 ha_webhook_check_mail_url(const char *url)
 {
 	if (strlen(url) > HA_WEBHOOK_URL_MAX)
-		return "The URL is too long.";
+		return "the URL is too long";
 	if (strncasecmp(url, "smtps://", 8) != 0 && strncasecmp(url, "smtp://", 7) != 0)
-		return "The URL begins neither with smtps:// nor with smtp://.";
+		return "the URL must begin with smtps:// or smtp://";
 	if (strchr(url, '@') != NULL)
-		return "The URL has a user or a password: give them by the keys user and password.";
+		return "the URL contains a user name or a password: specify them with the keys \"user\" and \"password\"";
 	for (const char *c = url; *c != '\0'; c++)
 		if (*c <= ' ' || *c > '~')
-			return "The URL contains a character that must be percent-encoded.";
+			return "the URL contains a character that must be percent-encoded";
 	return NULL;
 }
 
@@ -241,7 +241,7 @@ set_post(HaWebhook *hook, const HaWebhookRequest *request)
 
 	snprintf(header, sizeof(header), "Content-Type: %s", request->type);
 	if (!add_to_list(&hook->headers, header) || !add_to_list(&hook->headers, "Expect:"))
-		return "memory";
+		return "out of memory";
 	SET(POST, 1L);
 	SET(POSTFIELDSIZE_LARGE, (curl_off_t) request->body_bytes);
 	SET(COPYPOSTFIELDS, request->body);
@@ -289,14 +289,14 @@ set_mail(HaWebhook *hook, const HaWebhookRequest *request)
 
 	hook->mail = malloc(request->body_bytes > 0 ? request->body_bytes : 1);
 	if (hook->mail == NULL)
-		return "memory";
+		return "out of memory";
 	memcpy(hook->mail, request->body, request->body_bytes);
 	hook->mail_bytes = request->body_bytes;
 	for (uint32_t i = 0; i < mail->to_count; i++)
 	{
 		snprintf(address, sizeof(address), "<%s>", mail->to[i]);
 		if (!add_to_list(&hook->recipients, address))
-			return "memory";
+			return "out of memory";
 	}
 	snprintf(address, sizeof(address), "<%s>", mail->from);
 	SET(MAIL_FROM, address);

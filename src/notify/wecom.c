@@ -145,7 +145,7 @@ static const HaCode codes[] = {
 	{45009, HA_VERDICT_THROTTLE, "the robot's rate limit is reached: it refuses messages for a minute"},
 	{40058, HA_VERDICT_PLAIN, "the message is too long for the robot"},
 	{93000, HA_VERDICT_BROKEN, "the robot's address is wrong or was removed"},
-	{40008, HA_VERDICT_PLAIN, "the robot does not know this kind of message"},
+	{40008, HA_VERDICT_PLAIN, "the robot does not support this message type"},
 };
 
 HaVerdict

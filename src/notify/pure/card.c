@@ -129,17 +129,29 @@ ha_card_add_field(HaCard *card, const char *name, const char *value)
 
 static const char *const run[HA_LANGUAGE_COUNT] = {"Run", "执行"};
 
+/* A command with further arguments was written by a user, and is shown exactly as it is. */
 void
 ha_card_add_remedy(HaCard *card, const char *remedy)
 {
+	static const char *const bilingual[] = {"pg_haops status", "pg_haops doctor", "pg_haops events"};
+	char command[64];
+
+	for (size_t i = 0; card->language == HA_LANGUAGE_ZH && i < sizeof(bilingual) / sizeof(bilingual[0]); i++)
+	{
+		if (strcmp(remedy, bilingual[i]) != 0)
+			continue;
+		snprintf(command, sizeof(command), "%s --language zh", bilingual[i]);
+		remedy = command;
+	}
 	ha_card_add_field(card, run[card->language], remedy);
 }
 
 void
 ha_card_keep_exact(HaCard *card, const char *altered)
 {
-	static const char *const instead[] = {"-- it would be altered here: see haops.alert_notification",
-										  "-- 该语句在此处会被改动：见 haops.alert_notification"};
+	static const char *const instead[] =
+		{"-- this channel cannot show the command unchanged: see haops.alert_notification",
+		 "-- 此通道无法原样显示该命令，见 haops.alert_notification"};
 
 	for (HaCardField *field = card->field; field < card->field + card->field_count; field++)
 		if (strcmp(field->name, run[card->language]) == 0 &&

@@ -32,13 +32,14 @@ static const struct
 	const char *id;
 	const char *id_over;
 } labels[2] = {
-	{"Since %s%s%s.", ", for ", "It lasted %s, until %s.", " Now it is %s.", " That is over now.",
-	 " It may still hold: %s.", " It is no longer critical, but not over.", " It could not be delivered before.",
-	 "To silence", "known", "%u alerts: %u firing, %u resolved", ", %u closed", "%s, id %s, ", "sent by %s",
-	 " (%s, id %s)", " (it lasted %s, id %s)"},
-	{"始于 %s%s%s。", "，已持续 ", "持续了 %s，止于 %s。", "当前为 %s。", "现已消失。", "问题可能仍然存在：%s。",
-	 "已不再严重，但尚未恢复。", "此前未能送达。", "静默", "已知", "%u 条告警：%u 条触发，%u 条恢复", "，%u 条关闭",
-	 "%s，编号 %s，", "由 %s 发送", "（%s，编号 %s）", "（持续了 %s，编号 %s）"},
+	{"Since %s%s%s.", ", for ", "It lasted %s, until %s.", " The value is now %s.", " The condition has cleared.",
+	 " The problem may still exist: %s.", " The alert is no longer critical, but is still firing.",
+	 " This notification could not be delivered earlier.", "To silence", "known", "%u alerts: %u firing, %u resolved",
+	 ", %u closed", "%s, id %s, ", "sent by %s", " (%s, id %s)", " (it lasted %s, id %s)"},
+	{"始于 %s%s%s。", "，已持续 ", "持续了 %s，止于 %s。", "当前值为 %s。", "告警条件已解除。",
+	 "问题可能仍然存在：%s。", "告警已不再是严重级别，但尚未恢复。", "此通知之前未能送达。", "静默", "已知",
+	 "%u 条告警：%u 条触发，%u 条恢复", "，%u 条关闭", "%s，编号 %s，", "由 %s 发送", "（%s，编号 %s）",
+	 "（持续了 %s，编号 %s）"},
 };
 
 static void
@@ -130,10 +131,10 @@ add_label(HaCard *card, const HaNotificationLabel *label)
 {
 	bool plain = label->name[strspn(label->name, "abcdefghijklmnopqrstuvwxyz0123456789_")] == '\0' &&
 		strncmp(label->name, "run", 3) != 0 && strncmp(label->name, "remedy", 6) != 0;
-	char bytes[sizeof(label->name) + sizeof("label ")];
+	char bytes[sizeof(label->name) + sizeof("标签 ")];
 	HaText name = ha_text(bytes, sizeof(bytes));
 
-	ha_text_format(&name, "%s%s", plain ? "" : "label ", label->name);
+	ha_text_format(&name, "%s%s", plain ? "" : card->language == HA_LANGUAGE_ZH ? "标签 " : "label ", label->name);
 	if (strstr(label->value, "Run:") == NULL && strstr(label->value, "执行:") == NULL)
 		ha_card_add_field(card, bytes, label->value);
 }

@@ -28,146 +28,152 @@ typedef struct Words
 } Words;
 
 static const Words words[HA_CLUSTER_EVENT_COUNT] = {
-	[HA_CLUSTER_EVENT_FIRST_LEADER] = {{"%o leads and takes writes", "%o 成为主库，开始接受写入"},
+	[HA_CLUSTER_EVENT_FIRST_LEADER] = {{"%o is the leader and accepts writes", "%o 成为主库，开始接受写入"},
 									   {"Clients can connect and write.", "客户端可以连接并写入。"},
 									   NULL},
 	[HA_CLUSTER_EVENT_FAILOVER] =
 		{{"%p is down, %o took over: repair %p", "%p 已宕机，%o 已接管：请修复 %p"},
-		 {"%p has failed, was stopped or is cut off. %o takes writes. Start %p again: it rejoins by itself.%n",
-		  "%p 故障、被停止或失联。%o 已接受写入。重新启动 %p 后，它会自动重新加入。%n"},
+		 {"%p failed, was stopped or is unreachable. %o now accepts writes. Start %p again; it will rejoin "
+		  "automatically.%n",
+		  "%p 发生故障、被停止或失联。%o 已开始接受写入。请重新启动 %p，启动后会自动重新加入。%n"},
 		 STATUS},
 	[HA_CLUSTER_EVENT_SWITCHOVER] = {{"%p handed over to %o, as planned", "%p 已按计划切换到 %o"},
-									 {"%o takes writes, and %p restarts as a standby.",
-									  "%o 已接受写入，%p 将重启为备库。"},
+									 {"%o now accepts writes, and %p restarts as a standby.",
+									  "%o 已开始接受写入，%p 将重启为备库。"},
 									 NULL},
 	[HA_CLUSTER_EVENT_FENCED] = {{"%o is fenced: commits are refused", "%o 已被隔离：拒绝提交"},
-								 {"%o leads, but too few members answer.%a Start them, or fix the network.",
-								  "%o 是主库，但应答的成员不足多数。%a请启动其他成员或修复网络。"},
+								 {"%o is the leader, but cannot reach a majority.%a Start the missing members, or "
+								  "fix the network.",
+								  "%o 是主库，但无法连接多数派成员。%a请启动失联的成员，或修复网络。"},
 								 STATUS},
-	[HA_CLUSTER_EVENT_UNFENCED] = {{"%o takes writes again", "%o 重新接受写入"},
-								   {"A majority answers %o again.", "多数成员重新应答 %o。"},
+	[HA_CLUSTER_EVENT_UNFENCED] = {{"%o accepts writes again", "%o 已恢复写入"},
+								   {"%o can reach a majority of the members again.", "%o 已与多数派成员恢复连接。"},
 								   NULL},
 	[HA_CLUSTER_EVENT_NO_LEADER] =
-		{{"no leader: the cluster takes no writes", "没有主库：集群暂不可写"},
-		 {"%o hears no leader, and none has taken over.%a%z The status says why, and whether "
-		  "you must fail over by hand.",
-		  "%o 联系不到主库，且没有节点接管。%a%z原因及是否需要手动切换，见下面的命令。"},
+		{{"no leader: the cluster does not accept writes", "没有主库：集群暂不可写"},
+		 {"%o cannot reach a leader, and no member has taken over.%a%z Run pg_haops status to see why, and whether "
+		  "a manual failover is needed.",
+		  "%o 无法连接主库，且没有节点接管。%a%z请执行下面的命令，查看原因以及是否需要手动切换。"},
 		 STATUS},
-	[HA_CLUSTER_EVENT_LEADER_BACK] = {{"%m is heard again, and leads", "%m 已恢复联系，仍是主库"},
-									  {"%o hears it again.", "%o 重新联系到了它。"},
+	[HA_CLUSTER_EVENT_LEADER_BACK] = {{"leader %m is reachable again", "主库 %m 已恢复连接"},
+									  {"%o receives heartbeats from %m again.", "%o 已重新收到 %m 的心跳。"},
 									  NULL},
 	[HA_CLUSTER_EVENT_DOWN] = {{"%m is down: repair it", "%m 已宕机：请修复"},
-							   {"Running without %m: it has failed, was stopped or is cut off.%n",
-								"运行中，缺少 %m：它故障、被停止或失联。%n"},
+							   {"The cluster is running without %m, which failed, was stopped or is unreachable.%n",
+								"%m 发生故障、被停止或失联，集群仍在运行。%n"},
 							   STATUS},
-	[HA_CLUSTER_EVENT_UP] = {{"%m is back", "%m 已恢复"}, {"%m answers again.", "%m 已重新应答。"}, NULL},
+	[HA_CLUSTER_EVENT_UP] = {{"%m is back", "%m 已恢复"}, {"%m is responding again.", "%m 已恢复应答。"}, NULL},
 	[HA_CLUSTER_EVENT_REJOINED] = {{"%o is back and follows %m", "%o 已恢复，跟随 %m"},
 								   {"%o is a standby of %m now.", "%o 现在是 %m 的备库。"},
 								   NULL},
 	[HA_CLUSTER_EVENT_LEFT] = {{"%m was removed from the cluster", "%m 已从集群移除"},
-							   {"It is not missed any more.", "集群不再等待该节点。"},
+							   {"The cluster no longer waits for this member.", "集群不再等待该成员。"},
 							   NULL},
-	[HA_CLUSTER_EVENT_UNREADY] = {{"%o runs, but a failure would not fail over", "%o 运行中，但故障时无法自动切换"},
+	[HA_CLUSTER_EVENT_UNREADY] = {{"%o is running, but automatic failover is not possible",
+								   "%o 运行中，但故障时无法自动切换"},
 								  {"If %o failed now, no member would be ready to take over.",
 								   "如果 %o 现在故障，没有节点能够正常接管。"},
 								  STATUS},
-	[HA_CLUSTER_EVENT_READY] = {{"a standby of %o is ready to take over again", "%o 的备库又可以接管了"},
+	[HA_CLUSTER_EVENT_READY] = {{"a standby of %o is ready to take over again", "%o 的备库已恢复接管能力"},
 								{"If %o failed now, another member could take over.",
 								 "如果 %o 现在故障，已有节点能够接管。"},
 								NULL},
 	[HA_CLUSTER_EVENT_PAUSED] = {{"automatic failover is paused", "自动切换已暂停"},
-								 {"Until it is resumed, nobody takes over when the leader fails.",
-								  "恢复之前，主库故障时不会自动切换。"},
+								 {"Until automatic failover is resumed, no standby takes over if the leader fails.",
+								  "暂停期间，主库故障时不会自动切换。"},
 								 "pg_haops resume"},
 	[HA_CLUSTER_EVENT_RESUMED] = {{"automatic failover is on again", "自动切换已恢复"},
 								  {"The pause has ended.", "暂停已结束。"},
 								  NULL},
-	[HA_CLUSTER_EVENT_MUST_CLONE] = {{"%o must be cloned anew", "%o 需要重新克隆"},
-									 {"%o has no common history with the leader and can't come back by itself.",
-									  "%o 与主库没有共同历史，无法自动恢复。"},
+	[HA_CLUSTER_EVENT_MUST_CLONE] = {{"%o must be cloned again", "%o 需要重新克隆"},
+									 {"%o has no common history with the leader and cannot rejoin automatically.",
+									  "%o 与主库没有共同的历史，无法自动重新加入。"},
 									 STATUS},
-	[HA_CLUSTER_EVENT_ROGUE] = {{"%o was promoted by hand", "%o 被手工提升"},
-								{"PostgreSQL of %o was promoted without an election; it is stopped and rewound.",
+	[HA_CLUSTER_EVENT_ROGUE] = {{"%o was promoted manually", "%o 被手动提升为主库"},
+								{"PostgreSQL on %o was promoted without an election. The server is being stopped "
+								 "and rewound.",
 								 "%o 未经选举被提升为主库，正在停止并回退。"},
 								NULL},
 	[HA_CLUSTER_EVENT_FORCED] =
-		{{"%o was forced into the lead", "%o 被强制成为主库"},
-		 {"%o was forced to lead without an election: commits may have been lost. "
-		  "If it subscribes to a publisher, copy the subscribed tables again.",
-		  "操作员未经选举强制 %o 成为主库，可能丢失已提交的事务。如果它有逻辑订阅，请重新复制所订阅的表。"},
+		{{"%o became the leader by a forced failover", "%o 经强制切换成为主库"},
+		 {"An operator made %o the leader without an election, so commits may have been lost. If the cluster has "
+		  "logical subscriptions, copy the subscribed tables again.",
+		  "运维人员未经选举将 %o 强制切换为主库，可能丢失已提交的事务。如果集群有逻辑订阅，请重新同步所订阅的表。"},
 		 NULL},
 	[HA_CLUSTER_EVENT_DISCARDED] =
-		{{"a failover discarded %c of %o", "故障切换丢弃了 %o 的 %c"},
-		 {"The new leader never received that WAL, and clients may have seen those commits succeed. "
-		  "Copy the kept WAL from %o, and read it with pg_waldump.",
+		{{"a failover discarded %c on %o", "故障切换丢弃了 %o 上的 %c"},
+		 {"The new leader never received this WAL, but clients may have seen the commits succeed. Copy the saved "
+		  "WAL from %o, and read it with pg_waldump.",
 		  "新主库没有收到这段 WAL，而客户端可能已收到提交成功的应答。请从 %o 复制保留的 WAL，并用 pg_waldump 查看。"},
 		 "pg_haops events"},
 	[HA_CLUSTER_EVENT_TROUBLE] = {{"%o needs attention", "%o 需要人工处理"},
-								  {"Something happened on %o that it can't fix by itself.",
+								  {"%o has a problem that it cannot fix automatically.",
 								   "%o 发生了无法自行恢复的问题。"},
 								  STATUS},
-	[HA_CLUSTER_EVENT_HOOK_FAILED] = {{"a hook of %o failed", "%o 的钩子命令失败"},
-									  {"A command that %o runs at a change of its role did not end well.",
+	[HA_CLUSTER_EVENT_HOOK_FAILED] = {{"a hook failed on %o", "%o 的钩子命令失败"},
+									  {"A hook command that %o runs when its role changes did not succeed.",
 									   "%o 在角色变化时执行的命令没有正常结束。"},
 									  "pg_haops events"},
 	[HA_CLUSTER_EVENT_DRILL] = {{"the restore drill has passed", "恢复演练通过"},
 								{"A backup was restored, started and checked.", "备份已成功恢复、启动并通过检查。"},
 								NULL},
 	[HA_CLUSTER_EVENT_FAILOVER_DRILL] = {{"the failover drill has passed", "容灾演练通过"},
-										 {"The leader was broken on purpose, and all members are back.",
+										 {"The drill made the leader fail. The failover succeeded, and all members "
+										  "are back.",
 										  "已人为制造主库故障，切换成功，所有成员均已恢复。"},
 										 NULL},
 };
 
 static const Words failover_over = {{"%p was down, %o took over", "%p 曾宕机，%o 已接管"},
-									{"%p had failed, was stopped or was cut off. %o took the writes over.",
-									 "%p 曾故障、被停止或失联。当时由 %o 接管写入。"},
+									{"%p had failed, was stopped or was unreachable. %o took over as the leader.",
+									 "%p 曾发生故障、被停止或失联，当时由 %o 接管为主库。"},
 									NULL};
 static const Words failover_drilled =
-	{{"drill: %p was broken on purpose, %o took over", "演练：已人为制造 %p 故障，%o 已接管"},
-	 {"%o takes writes. %p comes back by itself; if the drill's verdict does not follow, look after it.",
-	  "%o 已接受写入。%p 会自动恢复；如果随后没有收到演练结果，请检查该节点。"},
+	{{"drill: %p was made to fail, %o took over", "演练：已人为制造 %p 故障，%o 已接管"},
+	 {"%o now accepts writes. %p will rejoin automatically. If you receive no result of the drill, check %p.",
+	  "%o 已开始接受写入。%p 会自动重新加入。如果随后没有收到演练结果，请检查 %p。"},
 	 STATUS};
-static const Words fence_over = {{"%o refused commits for a while, and takes writes again",
-								  "%o 曾拒绝提交，现已重新接受写入"},
-								 {"Too few members answered it. The events say for how long.",
-								  "当时应答的成员不足多数。持续时间见事件记录。"},
+static const Words fence_over = {{"%o refused commits for a while, and accepts writes again",
+								  "%o 曾拒绝提交，现已恢复写入"},
+								 {"%o could not reach a majority of the members. The event log shows for how long.",
+								  "%o 当时无法连接多数派成员。持续时间见事件记录。"},
 								 "pg_haops events"};
-static const Words outage_over = {{"the cluster had no leader for a while; %o takes writes",
+static const Words outage_over = {{"the cluster had no leader for a while; %o now accepts writes",
 								   "集群曾没有主库，%o 现已接受写入"},
-								  {"Nobody took writes for more than 10 s. The events say for how long.",
+								  {"No member accepted writes for more than 10 s. The event log shows for how long.",
 								   "集群有 10 秒以上不可写。持续时间见事件记录。"},
 								  "pg_haops events"};
 static const Words crashed =
-	{{"%o has crashed, and leads again", "%o 曾崩溃，现已重新担任主库"},
-	 {"A process of %o, or its machine, has failed or was killed, and all sessions were ended. "
-	  "It takes writes again. Its log says why.",
-	  "%o 的进程或主机发生故障或被终止，所有会话均已断开。现已重新接受写入。原因见其日志。"},
+	{{"%o crashed, and is the leader again", "%o 曾崩溃，现已重新担任主库"},
+	 {"A process on %o, or the whole machine, failed or was killed, and all sessions were terminated. %o accepts "
+	  "writes again. See its server log for the cause.",
+	  "%o 的进程或主机发生故障或被终止，所有会话均已断开。%o 现已恢复写入。原因见其服务器日志。"},
 	 NULL};
 static const Words still_stuck =
-	{{"%o leads again, but may still be stuck", "%o 重新担任主库，但可能仍然卡住"},
-	 {"Nobody has taken over. Try a write; if it hangs, fix that machine, or let another member lead. No message "
-	  "says when it works again.",
-	  "没有其他节点接管。请尝试写入；如果卡住，请修复该主机，或让其他成员担任主库。恢复时不会再有通知。"},
+	{{"%o is the leader again, but may still be stuck", "%o 重新担任主库，但可能仍然卡住"},
+	 {"No other member took over. Try a write; if it hangs, repair the machine of %o, or switch over to another "
+	  "member. No notification is sent when writes work again.",
+	  "没有其他节点接管。请尝试写入；如果卡住，请修复 %o 的主机，或切换到其他节点。写入恢复时不会再发送通知。"},
 	 "pg_haops events"};
 static const Words stalled =
 	{{"no writes: the new leader lacks a synchronous standby", "集群暂不可写：新主库缺少同步备库"},
-	 {"A leader was elected, but too few standbys follow it.%a Start them, or lower N by pg_haops sync K --at-least N.",
-	  "已选出新主库，但跟随它的备库不足。%a请启动它们，或用 pg_haops sync K --at-least N 调低 N。"},
+	 {"A leader was elected, but too few standbys follow it.%a Start the standbys, or lower N with pg_haops sync K "
+	  "--at-least N.",
+	  "已选出新主库，但跟随新主库的备库不足。%a请启动备库，或用 pg_haops sync K --at-least N 调低 N。"},
 	 STATUS};
 static const Words failover_blocked =
 	{{"no leader: a failover would lose commits of %m", "没有主库：切换会丢失 %m 的提交"},
-	 {"The cluster takes no writes: %o lacks commits of the last leader. Start %m, which loses nothing, or run "
-	  "pg_haops failover --force on %o, which loses at least %b of WAL.",
+	 {"The cluster does not accept writes because %o lacks commits of the last leader. Start %m to lose no data, "
+	  "or run pg_haops failover --force on %o, which loses at least %b of WAL.",
 	  "集群暂不可写：%o 缺少上一任主库的提交。请启动 %m（不丢失数据），"
 	  "或在 %o 上运行 pg_haops failover --force（至少丢失 %b 的 WAL）。"},
 	 STATUS};
 static const Words failover_in_doubt =
-	{{"no leader: the cluster waits for %m", "没有主库：集群正在等待 %m"},
-	 {"The cluster takes no writes: the other members were stopped before %m, and may lack its last commits. Start "
-	  "%m, which loses nothing. If it is lost for good, run pg_haops failover --force on %o.",
-	  "集群暂不可写：其他成员先于 %m 停止，可能缺少它最后的提交。请启动 %m（不丢失数据）；"
-	  "如果它无法恢复，请在 %o 上运行 pg_haops failover --force。"},
+	{{"no leader: the cluster is waiting for %m", "没有主库：集群正在等待 %m"},
+	 {"The cluster does not accept writes: the other members were stopped before %m, and may lack its last "
+	  "commits. Start %m to lose no data. If %m is permanently lost, run pg_haops failover --force on %o.",
+	  "集群暂不可写：其他成员先于 %m 停止，可能缺少其最后的提交。请启动 %m（不丢失数据）；如果 %m 无法恢复，请在 "
+	  "%o 上运行 pg_haops failover --force。"},
 	 STATUS};
 
 static const Words *
@@ -212,13 +218,14 @@ static const struct
 	const char *lasted;
 	const char *since_alarm;
 } labels[2] = {
-	{" Until it is back, the next failure would not fail over.",
-	 " Commits wait now: too few synchronous standbys are left. Start it, or lower N by pg_haops sync K --at-least N.",
-	 " Automatic failover is paused: start the leader again.", "Time", " (late, now %s)", "event %s, sent by %s",
-	 " The trouble lasted %s.", " The alarm was %s ago."},
-	{"在它恢复之前，下一次故障将无法自动切换。",
-	 "同步备库不足，提交正在等待。请启动它，或用 pg_haops sync K --at-least N 调低 N。",
-	 "自动切换已暂停：请重新启动主库。", "时间", "（延迟送达，现在 %s）", "事件 %s，由 %s 发送", "此次异常持续了 %s。",
+	{" Until this member is back, another failure would not trigger a failover.",
+	 " Commits are waiting because too few synchronous standbys remain. Start the member, or lower N with pg_haops "
+	 "sync K --at-least N.",
+	 " Automatic failover is paused: start the leader again.", "Time", " (delivered late, at %s)",
+	 "event %s, sent by %s", " The problem lasted %s.", " The problem was reported %s ago."},
+	{"该成员恢复之前，再次发生故障将无法自动切换。",
+	 "同步备库不足，提交正在等待。请启动该成员，或用 pg_haops sync K --at-least N 调低 N。",
+	 "自动切换已暂停：请重新启动主库。", "时间", "（延迟至 %s 送达）", "事件 %s，由 %s 发送", "此次异常持续了 %s。",
 	 "告警发出于 %s前。"},
 };
 
@@ -227,6 +234,18 @@ static bool
 is_alone(const HaClusterEvent *event, const HaCardContext *context)
 {
 	return context->config == NULL && event->record->term == 0 && context->cluster[0] != '\0';
+}
+
+/* A member without a known name is called by its number. */
+static void
+label_member(const HaCardContext *context, HaId id, char name[64])
+{
+	bool known = context->config != NULL && ha_config_member(context->config, id) != NULL;
+
+	if (context->language == HA_LANGUAGE_ZH && id != 0 && !known)
+		snprintf(name, 64, "成员 %" PRIu32, id);
+	else
+		ha_members_label(context->config, id, name, 64);
 }
 
 /* The configuration does not know one that has left. */
@@ -238,7 +257,7 @@ name_member(const HaClusterEvent *event, const HaCardContext *context, HaId id, 
 	else if (is_alone(event, context))
 		snprintf(name, 64, "%s", context->cluster);
 	else
-		ha_members_label(context->config, id, name, 64);
+		label_member(context, id, name);
 }
 
 static void
@@ -251,7 +270,7 @@ add_unheard(HaText *text, const HaClusterEvent *event, const HaCardContext *cont
 		char name[64];
 
 		name_member(event, context, ha_set_first(s), name);
-		ha_text_add(text, s != event->unheard ? ", " : chinese ? "无应答：" : " No answer from ");
+		ha_text_add(text, s == event->unheard ? (chinese ? "无应答：" : " No answer from ") : chinese ? "、" : ", ");
 		ha_text_add_foreign(text, name, strlen(name));
 		ha_text_add(text, (s & (s - 1)) != 0 ? "" : chinese ? "。" : ".");
 	}
@@ -377,7 +396,7 @@ ha_card_make(HaCard *card, const HaClusterEvent *event, const HaCardContext *con
 	add_time(card, key->wall_us, context);
 	ha_card_add_remedy(card, notification.remedy);
 	snprintf(number, sizeof(number), "%" PRIu32 "/%" PRIu64 "/%" PRIu64, key->origin, key->run, key->number);
-	ha_members_label(context->config, context->sender, sender, sizeof(sender));
+	label_member(context, context->sender, sender);
 	if (is_alone(event, context))
 		snprintf(sender, sizeof(sender), "%s", context->cluster);
 	text = ha_text(card->note, sizeof(card->note));

@@ -35,7 +35,7 @@ list_channels(void)
 
 	ha_channel_rescan();
 	if (!ha_box_read(&ha_notify_shmem->channels_box, ha_notify_shmem->channels, views, sizeof(*views)))
-		ereport(ERROR, errmsg("the sender worker does not run: raise max_worker_processes, and restart the server"));
+		ereport(ERROR, errmsg("the sender worker is not running: raise max_worker_processes, and restart the server"));
 	for (const HaChannelView *channel = views->channel; channel < views->channel + views->count; channel++)
 		lines = psprintf("%s%s\t%s\t%s\t%s\n", lines, channel->name,
 						 channel->usable ? ha_channel_type_name(channel->type) : "-",
@@ -76,7 +76,9 @@ write_file(const char *path, const char *hex)
 	bool written;
 
 	if (!pad_unused || count > sizeof(pad))
-		ereport(ERROR, errcode(ERRCODE_PROTOCOL_VIOLATION), errmsg("the channel file has no pad"));
+		ereport(ERROR, errcode(ERRCODE_PROTOCOL_VIOLATION),
+				errmsg("invalid request to write a channel file: no one-time pad was requested, or the "
+					   "file is too large"));
 	pad_unused = false;
 	for (size_t i = 0; i < count; i++)
 		pad[i] = (char) (pad[i] ^ bytes[i]);
@@ -104,7 +106,7 @@ serve_channel(const char *verb, const char *name, const char *data)
 	if (strcmp(verb, "write") == 0)
 		write_file(path, data);
 	else if (strcmp(verb, "remove") != 0)
-		ereport(ERROR, errcode(ERRCODE_PROTOCOL_VIOLATION), errmsg("unknown request about a channel"));
+		ereport(ERROR, errcode(ERRCODE_PROTOCOL_VIOLATION), errmsg("unknown channel request"));
 	else if (!ha_files_remove(ha_guc_channel_path(), file))
 		ereport(ERROR, errcode_for_file_access(), errmsg("could not remove file \"%s\": %m", path));
 	ereport(LOG, errmsg("pg_haops: channel \"%s\" was %s", name, strcmp(verb, "write") == 0 ? "installed" : "removed"));

@@ -63,7 +63,7 @@ finish_test(HaUs limit_us, const char **answer)
 {
 	volatile bool delivered = false;
 
-	*answer = "the sender did not answer in time";
+	*answer = "timed out waiting for the sender worker";
 	PG_ENSURE_ERROR_CLEANUP(end_test, (Datum) 0);
 	if (wait_for_test(limit_us))
 	{

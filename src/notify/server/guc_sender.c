@@ -21,7 +21,7 @@ check_directory(char **value, void **extra, GucSource source)
 {
 	if (**value == '\0' || (is_absolute_path(*value) && !ha_guc_is_in_backups(*value)))
 		return true;
-	GUC_check_errdetail("It must be empty, or an absolute path that base backups do not copy.");
+	GUC_check_errdetail("The value must be empty, or an absolute path that base backups do not copy.");
 	return false;
 }
 
@@ -45,7 +45,8 @@ ha_guc_sender_define(void)
 							 HA_LANGUAGE_EN, languages, PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.channel_directory",
 							   "Directory with a file <name>.conf for each notification channel.",
-							   "Files of mode 0600. By default, the folder channels in the state directory.",
+							   "The files must have mode 0600. The default is the directory \"channels\" in the "
+							   "state directory.",
 							   &ha_guc_channel_directory, "", PGC_SIGHUP, flags, check_directory, NULL, NULL);
 	DefineCustomIntVariable("pg_haops.monitor_stream_timeout",
 							"Time after which a disconnected standby or upstream is reported as lost.",

@@ -30,7 +30,7 @@ ha_notifier_start(void)
 
 	ha_workers_program(program);
 	if (!ha_helper_init(&helper, program, "send"))
-		ereport(ERROR, (errmsg("pg_haops sender: no file descriptor for its helper: %m")));
+		ereport(ERROR, (errmsg("pg_haops sender: could not create a file descriptor for the sending process: %m")));
 }
 
 void
@@ -58,7 +58,7 @@ ha_notifier_serve(HaNow now)
 	memset(asked, 0, sizeof(asked));
 	ereport(WARNING,
 			(errmsg("pg_haops: %s", helper.error),
-			 errdetail("It is started again, and what it was sending is sent again.")));
+			 errdetail("The process will be restarted, and unconfirmed notifications will be sent again.")));
 	return true;
 }
 

@@ -42,7 +42,7 @@ give_back(HaOutgoing *outgoing)
 		return;
 	outgoing->verdict = HA_VERDICT_RETRY;
 	outgoing->told = HA_NOTIFICATIONS_MAX;
-	strlcpy(outgoing->answer, "the sending process ended before the receiver answered", sizeof(outgoing->answer));
+	strlcpy(outgoing->answer, "the sending process exited before the receiver answered", sizeof(outgoing->answer));
 	pg_write_barrier();
 	(void) pg_atomic_compare_exchange_u32(&outgoing->state, &expected, HA_OUTGOING_DONE);
 }
@@ -213,7 +213,7 @@ conclude_unanswered(const HaSenderTurn *turn)
 {
 	static HaNotifierAnswer answer = {.verdict = HA_VERDICT_RETRY, .told = HA_NOTIFICATIONS_MAX};
 
-	strlcpy(answer.reason, "the sending process ended before the receiver answered", sizeof(answer.reason));
+	strlcpy(answer.reason, "the sending process exited before the receiver answered", sizeof(answer.reason));
 	for (int i = 0; i < HA_CHANNELS_MAX; i++)
 	{
 		if (ha_sender_channel[i].work != HA_NOTIFIER_NOTHING)
@@ -313,7 +313,8 @@ give_back_late(HaNow now)
 		if (waits)
 			continue;
 		pg_atomic_write_u32(&outgoing->state, HA_OUTGOING_TAKEN);
-		ha_sender_answer(outgoing, outgoing->number, HA_VERDICT_RETRY, 0, "the channel is on hold");
+		ha_sender_answer(outgoing, outgoing->number, HA_VERDICT_RETRY, 0,
+						 "sending was postponed because the channel is not ready");
 		ha_shmem_wake(&ha_shmem->alerts_proc);
 	}
 }

@@ -30,7 +30,7 @@ end_channel(HaSenderChannel *channel)
 	{
 		channel->outgoing->verdict = HA_VERDICT_RETRY;
 		channel->outgoing->told = 0;
-		strlcpy(channel->outgoing->answer, "its channel was dropped", sizeof(channel->outgoing->answer));
+		strlcpy(channel->outgoing->answer, "the channel was removed", sizeof(channel->outgoing->answer));
 		pg_atomic_write_u32(&channel->outgoing->state, HA_OUTGOING_DONE);
 	}
 	memset(channel, 0, sizeof(*channel));
@@ -148,7 +148,7 @@ is_readable(const HaNotifierAnswer *answer)
 
 	if (!readable && !told)
 		ereport(WARNING,
-				(errmsg("pg_haops: the notification channels can't be read: %s", answer->reason),
+				(errmsg("pg_haops: could not load the notification channels: %s", answer->reason),
 				 errhint("See pg_haops.channel_directory.")));
 	told = !readable;
 	if (readable && answer->reason[0] != '\0' && left_out[0] == '\0')
@@ -217,7 +217,7 @@ ha_sender_channels_publish(HaNow now)
 			strlcpy(views.channel[views.count].answer, left_out, sizeof(channel->view.answer));
 		else if (channel->view.usable && channel->view.failures == 0 && lacks_fallback(channel))
 			snprintf(views.channel[views.count].answer, sizeof(channel->view.answer),
-					 "its fallback %s is no channel of this node", channel->view.fallback);
+					 "fallback channel \"%s\" does not exist on this node", channel->view.fallback);
 		views.count++;
 	}
 	for (uint32 i = 0; i < views.count && i < published.count; i++)

@@ -129,7 +129,8 @@ fill_in(const HaSenderChannel *channel, HaNotifierWork work, const HaSenderTurn 
 void
 ha_sender_send(HaSenderChannel *channel, HaNotifierWork work, const HaSenderTurn *turn)
 {
-	static const HaNotifierAnswer refused = {.verdict = HA_VERDICT_RETRY, .reason = "the helper takes no request"};
+	static const HaNotifierAnswer refused = {.verdict = HA_VERDICT_RETRY,
+											 .reason = "could not pass the request to the sending process"};
 
 	fill_in(channel, work, turn);
 	channel->work = work;
