@@ -304,8 +304,8 @@ ha_httpd_start(const HaHttpdOptions *options, HaFault *fault)
 		return httpd;
 	ha_httpd_stop(httpd);
 	ha_fault(fault, NULL,
-			 options->cert != NULL ? "the certificate and its key are not PEM, are encrypted, or don't match" :
-									 "the HTTP server can't be started");
+			 options->cert != NULL ? "the certificate and key are not in PEM format, are encrypted, or do not match" :
+									 "could not start the HTTP server");
 	return NULL;
 }
 

@@ -169,6 +169,22 @@ of_problems(const HaDiagnosis *diagnosis)
 	return list;
 }
 
+/* The progress is the last line that the rejoin has logged. A line without a translation is marked as a quotation. */
+static HaTranslated
+progress_in(const HaPage *page, HaLanguage language)
+{
+	HaTranslated line, progress;
+	HaText text = ha_text(line.text, sizeof(line.text));
+
+	ha_translate(&text, page->progress, language, strlen(page->progress) + 1 == HA_BOARD_PROGRESS_SIZE);
+	if (language != HA_LANGUAGE_ZH)
+		return line;
+	text = ha_text(progress.text, sizeof(progress.text));
+	ha_text_add(&text, strcmp(line.text, page->progress) == 0 ? "正在重新加入，日志原文：" : "正在重新加入：");
+	ha_text_add(&text, line.text);
+	return progress;
+}
+
 static json_t *
 of_member(const HaPage *page, const HaClusterVerdict *verdict, const HaDiagnosis *diagnosis, const HaMember *member)
 {
@@ -189,11 +205,11 @@ of_member(const HaPage *page, const HaClusterVerdict *verdict, const HaDiagnosis
 			ha_diagnosis_cause(&diagnosis[language], member->id) :
 			NULL;
 		const char *reason = problem != NULL ? problem->cause.text : NULL;
-		char progress[HA_BOARD_PROGRESS_SIZE + 64];
 
-		snprintf(progress, sizeof(progress), "%s%s", language == HA_LANGUAGE_ZH ? "正在重新加入，日志原文：" : "",
-				 page->progress);
-		set_advice(object, language, self && page->progress[0] != '\0' ? progress : reason, problem);
+		if (self && page->progress[0] != '\0')
+			set_advice(object, language, progress_in(page, language).text, problem);
+		else
+			set_advice(object, language, reason, problem);
 	}
 	return object;
 }

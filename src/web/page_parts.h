@@ -6,6 +6,7 @@
 
 #include "web/page.h"
 #include "status/pure/diagnosis.h"
+#include "status/pure/translation.h"
 
 static inline HaEventLog
 ha_page_log(const HaPage *page)
@@ -34,6 +35,9 @@ ha_page_number(double number)
 
 /* Null for NULL and for an empty one. */
 extern json_t *ha_page_text(const char *foreign);
+
+/* Returns the Chinese for the words that name a locked object, such as "transaction 731". */
+extern HaTranslated ha_page_lock_target_zh(const char *target);
 
 /* The status with the fence's own lease, and the verdict by that and the alerts. */
 extern HaStatus ha_page_status(const HaPage *page);

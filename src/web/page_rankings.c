@@ -162,25 +162,26 @@ add_list(Ranking *ranking, const struct List *list, json_t *document)
 /* ---- Blockers ---- */
 
 /* As in the lock tree: the key of an advisory lock is the application's data, and an object may be a role. */
-static json_t *
+static const char *
 target_of(const Ranking *ranking, const HaActivityRow *row)
 {
 	const char *type = row->label[HA_LOCK_TYPE];
 	bool hidden = !ranking->trusted && (strcmp(type, "advisory") == 0 || strcmp(type, "object") == 0);
 
-	return ha_page_text(hidden || row->label[HA_LOCK_TARGET][0] == '\0' ? type : row->label[HA_LOCK_TARGET]);
+	return hidden || row->label[HA_LOCK_TARGET][0] == '\0' ? type : row->label[HA_LOCK_TARGET];
 }
 
 /* `row` is that of its longest waits. */
 static json_t *
 of_blocker(const Ranking *ranking, const HaActivityRow *total, const HaActivityRow *row)
 {
-	return json_pack("{so sI sI sI sI sI so so so so so so so so so so s[]}", "id",
+	return json_pack("{so sI sI sI sI sI so so so so so so so so so so so s[]}", "id",
 					 json_sprintf("%lld", (long long) row->id), "pid", (json_int_t) total->value[HA_LOCK_PID], "from",
 					 (json_int_t) total->value[HA_LOCK_FIRST_MS], "to", (json_int_t) total->value[HA_LOCK_LAST_MS],
 					 "held_up", (json_int_t) total->value[HA_LOCK_PEAK], "waited_ms",
 					 (json_int_t) total->value[HA_LOCK_WAITED_MS], "member", ha_page_text(row->label[HA_LABEL_MEMBER]),
-					 "db", ha_page_text(row->label[HA_LABEL_DATABASE]), "on", target_of(ranking, row), "mode",
+					 "db", ha_page_text(row->label[HA_LABEL_DATABASE]), "on", ha_page_text(target_of(ranking, row)),
+					 "on_zh", ha_page_text(ha_page_lock_target_zh(target_of(ranking, row)).text), "mode",
 					 ha_page_text(row->label[HA_LOCK_MODE]), "state", ha_page_text(row->label[HA_LOCK_STATE]), "user",
 					 private_text(ranking, row->label[HA_LABEL_USER]), "app",
 					 private_text(ranking, row->label[HA_LOCK_APPLICATION]), "client",
@@ -192,8 +193,10 @@ of_blocker(const Ranking *ranking, const HaActivityRow *total, const HaActivityR
 static json_t *
 of_waiter(const Ranking *ranking, const HaActivityRow *row)
 {
-	return json_pack("{sI so so so so}", "waited_ms", (json_int_t) row->value[HA_LOCK_WAITED_MS], "on",
-					 target_of(ranking, row), "user", private_text(ranking, row->label[HA_LOCK_WAITER_USER]), "app",
+	return json_pack("{sI so so so so so}", "waited_ms", (json_int_t) row->value[HA_LOCK_WAITED_MS], "on",
+					 ha_page_text(target_of(ranking, row)), "on_zh",
+					 ha_page_text(ha_page_lock_target_zh(target_of(ranking, row)).text), "user",
+					 private_text(ranking, row->label[HA_LOCK_WAITER_USER]), "app",
 					 private_text(ranking, row->label[HA_LOCK_WAITER_APPLICATION]), "query",
 					 private_text(ranking, row->label[HA_LOCK_WAITER_QUERY]));
 }

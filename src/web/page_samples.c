@@ -1,6 +1,7 @@
 /*
  * page_samples.c: what the page shows of this server's samples; see page.h.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -51,6 +52,22 @@ ha_page_text(const char *foreign)
 		return json_null();
 	ha_text_add_foreign(&text, foreign, strlen(foreign));
 	return json_string(bytes);
+}
+
+/* The database is translated separately, because it also follows a table's name, which no translation matches. */
+HaTranslated
+ha_page_lock_target_zh(const char *target)
+{
+	const char *database = strstr(target, " in database ");
+	size_t length = database != NULL ? (size_t) (database - target) : strlen(target);
+	char object[HA_SHEET_CELL_BYTES_MAX + 1];
+	HaTranslated chinese;
+	HaText text = ha_text(chinese.text, sizeof(chinese.text));
+
+	snprintf(object, sizeof(object), "%.*s", (int) length, target);
+	ha_translate(&text, object, HA_LANGUAGE_ZH, false);
+	ha_translate(&text, target + length, HA_LANGUAGE_ZH, false);
+	return chinese;
 }
 
 static json_t *
@@ -205,12 +222,29 @@ alerts(const HaPage *page, bool trusted)
 
 	for (Rows rows = {.page = page, .id = HA_SAMPLE_ALERT_LIST}; next(&rows);)
 		json_array_append_new(list,
-							  json_pack("{so so so so so}", "id", text_if(true, &rows, "id"), "level",
+							  json_pack("{so so so so so so so}", "id", text_if(true, &rows, "id"), "level",
 										text_if(true, &rows, "level"), "since",
 										ha_page_number(1000 * number(&rows, "since")), "text",
 										text_if(true, &rows, trusted ? "summary" : "rule"), "help",
-										text_if(trusted, &rows, "description")));
+										text_if(trusted, &rows, "description"), "text_zh",
+										text_if(trusted, &rows, "summary_zh"), "help_zh",
+										text_if(trusted, &rows, "description_zh")));
 	return list;
+}
+
+/* The cell has the locked object, a comma and the lock's mode. Only the object has words to translate. */
+static json_t *
+lock_zh(const char *lock)
+{
+	const char *mode = strrchr(lock, ',');
+	char target[HA_SHEET_CELL_BYTES_MAX + 1];
+	char both[2 * HA_TRANSLATION_SIZE];
+
+	if (mode == NULL)
+		return json_null();
+	snprintf(target, sizeof(target), "%.*s", (int) (mode - lock), lock);
+	snprintf(both, sizeof(both), "%s%s", ha_page_lock_target_zh(target).text, mode);
+	return ha_page_text(both);
 }
 
 static json_t *
@@ -220,11 +254,12 @@ locks(const HaPage *page, bool trusted)
 
 	for (Rows rows = {.page = page, .id = HA_SAMPLE_LOCK_TREE}; next(&rows);)
 		json_array_append_new(list,
-							  json_pack("{so so so so so so so}", "pid", ha_page_number(number(&rows, "pid")), "depth",
-										ha_page_number(number(&rows, "depth")), "held_up",
+							  json_pack("{so so so so so so so so}", "pid", ha_page_number(number(&rows, "pid")),
+										"depth", ha_page_number(number(&rows, "depth")), "held_up",
 										ha_page_number(number(&rows, "blocked")), "app", text_if(trusted, &rows, "app"),
 										"user", text_if(trusted, &rows, "user"), "on",
-										text_if(true, &rows, trusted ? "on" : "on_public"), "for_ms",
+										text_if(true, &rows, trusted ? "on" : "on_public"), "on_zh",
+										lock_zh(cell(&rows, trusted ? "on" : "on_public")), "for_ms",
 										ha_page_number(1000 * number(&rows, "for"))));
 	return list;
 }

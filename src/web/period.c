@@ -44,7 +44,8 @@ ha_period_parse(const HaHttpRequest *request, int64_t now_ms, HaPeriod *period, 
 		return refuse(fault, "bad_time",
 					  "\"from\" and \"to\" must be times such as 2026-12-24T03:10Z, or milliseconds since 1970");
 	if (last != NULL && (from != NULL || !ha_moment_parse_length(last, &last_us) || last_us <= 0))
-		return refuse(fault, "bad_length", "\"last\" must be a length such as 15min, 6h or 7d, and excludes \"from\"");
+		return refuse(fault, "bad_length",
+					  "\"last\" must be a duration such as 15min, 6h or 7d, and cannot be used with \"from\"");
 	if (member != NULL && strlen(member) >= sizeof(period->member))
 		return refuse(fault, "bad_member", "\"member\" is too long");
 	if (period->to_ms != 0 && period->from_ms >= period->to_ms)

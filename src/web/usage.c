@@ -15,9 +15,9 @@ static const struct
 	const char *help;
 } metrics[] = {
 	{"process_cpu_seconds_total", "counter", "Processor time of the web process."},
-	{"process_virtual_memory_bytes", "gauge", "Its address space."},
-	{"process_resident_memory_bytes", "gauge", "Its memory."},
-	{"process_open_fds", "gauge", "Its descriptors."},
+	{"process_virtual_memory_bytes", "gauge", "Virtual memory size of the web process."},
+	{"process_resident_memory_bytes", "gauge", "Resident memory size of the web process."},
+	{"process_open_fds", "gauge", "Open file descriptors of the web process."},
 };
 
 #define COUNT (sizeof(metrics) / sizeof(metrics[0]))

@@ -79,9 +79,9 @@ lets_in(Web *web, const HaHttpRequest *request, HaHttpAnswer *answer)
 	if (request->name != NULL && request->password != NULL)
 		found = ha_passwords_check(&web->passwords, request->from, request->name, request->password);
 	if (found == HA_PASSWORDS_BUSY)
-		say(answer, 429, "too many wrong passwords: try again");
+		say(answer, 429, "too many failed logins: try again later");
 	else if (found == HA_PASSWORDS_WRONG)
-		say(answer, 401, "this needs a name and a password of pg_haops.web_password_file");
+		say(answer, 401, "a user name and password from pg_haops.web_password_file are required");
 	return found == HA_PASSWORDS_RIGHT;
 }
 
@@ -183,11 +183,11 @@ tell(Web *web, const HaHttpRequest *request, unsigned part, HaHttpAnswer *answer
 	else if (strcmp(path, "/activity.json") == 0)
 		tell_activity(web, request, answer);
 	else if (snapshot->standalone && part == HA_WEB_CLUSTER)
-		say(answer, 503, "this server is in no cluster");
+		say(answer, 503, "this server is not a member of a cluster");
 	else if (snapshot->standalone && !ha_snapshot_is_fresh(snapshot))
-		say(answer, 503, "the sender worker of this server does not run");
+		say(answer, 503, "the sender worker of this server is not running");
 	else if (!ha_snapshot_is_fresh(snapshot) || !(snapshot->status.has_config || snapshot->standalone))
-		say(answer, 503, "the ha worker of this member does not run");
+		say(answer, 503, "the ha worker of this member is not running");
 	else
 		say_json(answer, 200, document(web, path));
 }
@@ -226,9 +226,9 @@ answer_request(void *self, const HaHttpRequest *request, HaHttpAnswer *answer)
 	health = ha_health_check(snapshot, request->path, &query);
 	part = part_of(web, request, health);
 	if ((web->settings->parts & part) == 0)
-		say(answer, 404, part != 0 ? "this is turned off by pg_haops.web_parts" : "there is no such path");
+		say(answer, 404, part != 0 ? "this path is disabled by pg_haops.web_parts" : "there is no such path");
 	else if (health == HA_HEALTH_BAD_LAG)
-		say(answer, 400, "lag must be a number of bytes, or of kB, MB, GB or TB");
+		say(answer, 400, "\"lag\" must be a number of bytes, or a size in kB, MB, GB or TB");
 	else if (part == HA_WEB_HEALTH)
 		tell_health(web, health, answer);
 	else if (lets_in(web, request, answer))
@@ -252,7 +252,7 @@ read_secret(const char *path, char *text, size_t size, HaFault *fault)
 
 	if (wrong == HA_SECRET_FAILED)
 		wrong = strerror(errno);
-	return wrong == NULL || ha_fault(fault, NULL, "\"%s\": %s", path, wrong);
+	return wrong == NULL || ha_fault(fault, NULL, "could not use TLS key file \"%s\": %s", path, wrong);
 }
 
 static bool
@@ -262,7 +262,8 @@ read_pem(const HaWebSettings *settings, Pem *pem, HaFault *fault)
 	char *cert = ha_files_read(settings->cert_file, sizeof(pem->cert) - 1, &length);
 
 	if (cert == NULL)
-		return ha_fault(fault, NULL, "\"%s\": %s", settings->cert_file, strerror(errno));
+		return ha_fault(fault, NULL, "could not read TLS certificate file \"%s\": %s", settings->cert_file,
+						strerror(errno));
 	memset(pem, 0, sizeof(*pem));
 	memcpy(pem->cert, cert, length);
 	free(cert);
@@ -311,7 +312,7 @@ ha_web_run(const HaBoard *board, HaFault *fault)
 																						   -1;
 	if (web.listener < 0)
 	{
-		ha_fault(fault, NULL, "port %u of %s can't be opened: %s", web.settings->port, web.settings->host,
+		ha_fault(fault, NULL, "could not listen on port %u of %s: %s", web.settings->port, web.settings->host,
 				 strerror(errno));
 		return;
 	}
@@ -329,5 +330,5 @@ ha_web_run(const HaBoard *board, HaFault *fault)
 		if (web.httpd == NULL)
 			return;
 	} while (ha_httpd_serve(web.httpd, wait_ms(again_us)));
-	ha_fault(fault, NULL, "the HTTP server has failed");
+	ha_fault(fault, NULL, "the HTTP server failed");
 }

@@ -2,7 +2,7 @@
  * activity.js: the stored history: its charts, and the waits, statements and blockers of a period.
  */
 /* global h, W, now, past, feeds, parameter, navigate, setRange, isoTime, rangeControls, chart */
-/* global bar, bold, clean, code, few, moment, short, span */
+/* global bar, bold, clean, code, few, local, moment, short, span */
 'use strict';
 
 /** @typedef {object} Activity An answer of activity.json; see docs/reference/http.md. */
@@ -111,7 +111,7 @@ function blocker(row) {
 		h(
 			'li',
 			null,
-			h('small', null, dotted(w.app, w.user, w.on, W.waited(span(w.waited_ms)))),
+			h('small', null, dotted(w.app, w.user, local(w, 'on'), W.waited(span(w.waited_ms)))),
 			w.query && code(clean(w.query)),
 		);
 	return h(
@@ -128,7 +128,7 @@ function blocker(row) {
 					{ class: 'grow' },
 					bold(row.app || row.user || session),
 					' ',
-					h('small', { class: 'more' }, dotted(row.db, row.on)),
+					h('small', { class: 'more' }, dotted(row.db, local(row, 'on'))),
 				),
 				h('small', null, W.heldUp(row.held_up, span(row.to - row.from))),
 			),

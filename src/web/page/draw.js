@@ -46,6 +46,8 @@ const moment = ms => (day(ms) === day(Date.now()) ? '' : `${day(ms)} `) + clock(
 /* A name may hold anything: what is not seen, or turns the direction of writing, is shown as a mark. */
 const clean = text =>
 	String(text).replace(/[\u0000-\u001f\u007f-\u009f\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]/g, '␣');
+/* The server sends a Chinese text under the key with the suffix _zh. */
+const local = (object, key) => object[`${key}_${lang}`] || object[key];
 const list = names => names.map(clean).join(lang === 'zh' ? '、' : ', ');
 
 const either = names => new Intl.ListFormat(lang, { type: 'disjunction' }).format(names);

@@ -49,7 +49,6 @@ function verdict(stale) {
 /* ---- What needs me now? ---- */
 
 function alerts() {
-	const local = (object, key) => object[`${key}_${lang}`] || object[key];
 	/* A failover under way needs nobody. */
 	const problems = (now.verdict.code === 'failover' ? [] : now.problems || []).map(p => ({
 		id: p.reason,
@@ -63,11 +62,13 @@ function alerts() {
 		.map(m => ({
 			id: m.name,
 			level: m.state === 'rejoining' || m.state === 'joining' ? 'busy' : 'warning',
-			text: `${m.name}: ${local(m, 'reason')}`,
+			text: m.name + W.colon + local(m, 'reason'),
 			help: local(m, 'remedy'),
 		}));
+	/* A description with values exists in Chinese only if that is the server's language, or a channel got it. */
+	const help = a => (lang === 'zh' && a.help ? a.help_zh || W.untranslatedHelp : a.help);
 	/* A finding whose alert has fired is in both lists. */
-	const raised = new Map(now.alerts.map(a => [a.id, a]));
+	const raised = new Map(now.alerts.map(a => [a.id, { ...a, text: local(a, 'text'), help: help(a) }]));
 	for (const f of now.findings) raised.set(f.id, { ...raised.get(f.id), ...f, text: local(f, 'text') });
 	if (now.unwatched.length)
 		problems.push({
@@ -413,7 +414,10 @@ function work() {
 									h(
 										'small',
 										null,
-										[(l.app || l.user) && l.pid, l.on].filter(Boolean).map(clean).join(' · '),
+										[(l.app || l.user) && l.pid, local(l, 'on')]
+											.filter(Boolean)
+											.map(clean)
+											.join(' · '),
 									),
 								),
 								h(

@@ -26,46 +26,50 @@ typedef enum Source
 /* name, type, source, value by `snapshot`, `status` and a member's `row`, help */
 #define METRICS(X) \
 	X(up, gauge, ALWAYS, ha_snapshot_is_fresh(snapshot), \
-	  "1 while this member's ha worker runs; without a cluster, the sender.") \
+	  "1 while this member's ha worker is running; without a cluster, while the sender worker is running.") \
 	X(standalone, gauge, ALWAYS, snapshot->standalone, "1 on a server without a cluster.") \
 	X(streams_lost, gauge, STANDALONE, ha_set_count(ha_streams_lost(&snapshot->streams)), \
-	  "Standbys and upstreams that are lost.") \
+	  "Number of standbys and upstream servers that are reported as lost.") \
 	X(snapshot_age_seconds, gauge, ALWAYS, \
 	  snapshot->taken_us != 0 ? (snapshot->now_us - snapshot->taken_us) / US_PER_S : UNKNOWN, \
 	  "Time since the ha worker last reported its state.") \
-	X(leader, gauge, FENCE, ha_snapshot_leads(snapshot), "1 while this server leads, and has the lease.") \
+	X(leader, gauge, FENCE, ha_snapshot_leads(snapshot), "1 while this server is the leader and holds the lease.") \
 	X(fenced, gauge, FENCE, status->pg.state == HA_PG_PRIMARY && !ha_snapshot_leads(snapshot), \
 	  "1 while this server is a primary without the lease.") \
-	X(lease_seconds, gauge, FENCE, lease_s(snapshot), "What is left of this server's lease; +Inf under a pause.") \
+	X(lease_seconds, gauge, FENCE, lease_s(snapshot), \
+	  "Remaining time of this server's lease; +Inf while automatic failover is paused.") \
 	X(term, gauge, WORKER, status->term, "The newest term that this member knows.") \
-	X(has_leader, gauge, WORKER, has_leader(snapshot), "1 while this member holds the lease, or hears a leader.") \
+	X(has_leader, gauge, WORKER, has_leader(snapshot), \
+	  "1 while this member holds the lease, or receives heartbeats from a leader.") \
 	X(in_recovery, gauge, SERVER, status->pg.state != HA_PG_PRIMARY, "1 while this server is a standby.") \
 	X(timeline, gauge, SERVER, status->pg.tli, "The timeline that this server writes or replays.") \
 	X(paused, gauge, WORKER, status->config.paused, "1 while automatic failover is paused.") \
 	X(failover_ready, gauge, WORKER, \
 	  ha_snapshot_leads(snapshot) ? ha_readiness(status, NULL) == HA_READINESS_READY : UNKNOWN, \
-	  "1 if a failure of the leader would fail over. On the leader only.") \
+	  "1 if a standby would take over automatically when the leader fails. On the leader only.") \
 	X(failover_manual, gauge, WORKER, \
 	  ha_snapshot_leads(snapshot) ? ha_readiness(status, NULL) == HA_READINESS_MANUAL : UNKNOWN, \
 	  "1 while only the leader votes, and a standby could take over manually.") \
 	X(well, gauge, SERVER, \
 	  snapshot->standalone ? ha_streams_lost(&snapshot->streams) == 0 : \
 							 ha_verdict_is_well(ha_verdict(status, (HaVerdictFacts){0}).code), \
-	  "1 while the verdict on the cluster is well or single; without a cluster, while no stream is lost.") \
+	  "1 while the cluster's verdict is well, single or manual; without a cluster, while no standby or upstream " \
+	  "is lost.") \
 	X(sync_standbys, gauge, WORKER, status->config.rule.sync ? status->config.rule.k : 0, \
-	  "For how many standbys a commit waits.") \
+	  "Number of standbys that a commit waits for.") \
 	X(sync_standbys_wanted, gauge, WORKER, status->config.k_wanted, \
-	  "For how many standbys a commit waits when all are there.") \
+	  "Number of standbys that a commit waits for when all standbys are available.") \
 	X(replay_lag_bytes, gauge, WORKER, known(ha_health_lag_bytes(snapshot)), \
-	  "WAL of the leader that this standby has not replayed. None without a leader.") \
+	  "WAL of the leader that this standby has not replayed. Absent without a leader.") \
 	X(commits_refused_total, counter, WORKER, snapshot->refused, \
 	  "Commits that were refused before they were written.") \
 	X(commits_unacknowledged_total, counter, WORKER, snapshot->unacknowledged, \
 	  "Commits that were written, and whose connection was closed without an acknowledgement.") \
-	X(member_well, gauge, MEMBER, row->well, "1 while the member leads, follows or votes as it should.") \
-	X(member_lag_bytes, gauge, MEMBER, known(row->lag_bytes), "WAL of the leader that the member does not hold.") \
+	X(member_well, gauge, MEMBER, row->well, \
+	  "1 while the member is healthy in its role as leader, standby or witness.") \
+	X(member_lag_bytes, gauge, MEMBER, known(row->lag_bytes), "WAL of the leader that the member has not stored yet.") \
 	X(member_seen_seconds, gauge, MEMBER, row->seen_ms >= 0 ? row->seen_ms / 1000.0 : UNKNOWN, \
-	  "Time since the leader heard the member.")
+	  "Time since the leader last heard from the member.")
 
 static double
 known(int64_t value)
@@ -161,12 +165,18 @@ ha_metric_describe(HaText *text)
 									   "without a cluster",
 									   "in a cluster",
 									   "in a cluster, while `haops_up` is 1",
-									   "for each `member`, while a leader is heard"};
+									   "for each `member`, while a leader is reachable"};
 
 	ha_text_add(text,
-				"# Metrics\n\nWhat `/metrics` gives ([monitoring](monitoring.md)). What is not known has no sample.\n"
-				"This file is written by `pg_haops serve --describe`.\n\n## Of the cluster\n\n"
-				"| name | type | samples | meaning |\n| --- | --- | --- | --- |\n");
+				"# Metrics\n"
+				"\n"
+				"`/metrics` serves these metrics ([monitoring](monitoring.md)). An unknown value has no sample.\n"
+				"This file is written by `pg_haops serve --describe`.\n"
+				"\n"
+				"## Of the cluster\n"
+				"\n"
+				"| name | type | samples | meaning |\n"
+				"| --- | --- | --- | --- |\n");
 	for (const Metric *metric = metrics; metric < metrics + sizeof(metrics) / sizeof(metrics[0]); metric++)
 		ha_text_format(text, "| `%s` | %s | %s | %s |\n", metric->name, metric->type, when[metric->source],
 					   metric->help);

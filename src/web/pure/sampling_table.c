@@ -21,9 +21,9 @@
 #define WRITERS(column, help) OF("pg_stat_bgwriter", column, help), \
 	COUNTER("pg_stat_bgwriter_" column "_total", column, help)
 
-#define SETTING(name) UNTYPED("pg_settings_" name, "current_setting('" name "')", "The setting.")
+#define SETTING(name) UNTYPED("pg_settings_" name, "current_setting('" name "')", "Value of the setting.")
 #define SETTING_BYTES(name) \
-	UNTYPED("pg_settings_" name "_bytes", "pg_size_bytes(current_setting('" name "'))", "The setting.")
+	UNTYPED("pg_settings_" name "_bytes", "pg_size_bytes(current_setting('" name "'))", "Value of the setting.")
 
 #define WAL_END "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END"
 
@@ -50,18 +50,19 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	"CAST(current_setting('server_version_num') AS int) n", NULL},
 
 [HA_SAMPLE_SERVER] = {"server", 10, COLUMNS(
-	GAUGE("pg_postmaster_start_time_seconds", "extract(epoch FROM pg_postmaster_start_time())", "Start of the server."),
+	GAUGE("pg_postmaster_start_time_seconds", "extract(epoch FROM pg_postmaster_start_time())",
+		  "Start time of the server."),
 	GAUGE("pg_replication_is_replica", "pg_is_in_recovery()::int", "1 on a standby."),
 	GAUGE("pg_replication_lag_seconds",
 		  "CASE WHEN NOT pg_is_in_recovery() OR pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn() THEN 0"
 		  " ELSE greatest(0, extract(epoch FROM now() - pg_last_xact_replay_timestamp())) END",
-		  "Age of the last replayed commit while WAL waits. Prefer haops_member_lag_seconds."),
+		  "Age of the last replayed commit; 0 if no WAL awaits replay. Prefer haops_member_lag_seconds."),
 	OF("pg_stat_archiver", "archived_count", "WAL files that were archived."),
-	OF("pg_stat_archiver", "failed_count", "Failed tries to archive one."),
+	OF("pg_stat_archiver", "failed_count", "Failed attempts to archive a WAL file."),
 	UNTYPED("pg_stat_archiver_last_archive_age", "extract(epoch FROM now() - last_archived_time)",
-			"Seconds since the last one was archived."),
+			"Seconds since the last WAL file was archived."),
 	GAUGE("pg_wal_segments", "segments", "WAL files in pg_wal."),
-	GAUGE("pg_wal_size_bytes", "size", "Their size."),
+	GAUGE("pg_wal_size_bytes", "size", "Total size of the WAL files in pg_wal."),
 	SETTING("max_connections"), SETTING("superuser_reserved_connections"), SETTING("max_locks_per_transaction"),
 	SETTING("max_worker_processes"), SETTING("max_parallel_workers"), SETTING("max_wal_senders"),
 	SETTING("max_replication_slots"), SETTING("random_page_cost"), SETTING("seq_page_cost"),
@@ -86,25 +87,27 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	DATABASE("tup_deleted", "Rows that were deleted."),
 	DATABASE("conflicts", "Queries that recovery cancelled."),
 	DATABASE("deadlocks", "Deadlocks."),
-	DATABASE("temp_files", "Temporary files that were made."),
-	DATABASE("temp_bytes", "Bytes that were written to them."),
+	DATABASE("temp_files", "Temporary files that were created."),
+	DATABASE("temp_bytes", "Bytes written to temporary files."),
 	DATABASE("checksum_failures", "Pages with a wrong checksum."),
-	DATABASE("blk_read_time", "Milliseconds of reading blocks."),
-	DATABASE("blk_write_time", "Milliseconds of writing blocks.")),
+	DATABASE("blk_read_time", "Milliseconds spent reading blocks."),
+	DATABASE("blk_write_time", "Milliseconds spent writing blocks.")),
 	"pg_stat_database WHERE datname IS NOT NULL ORDER BY datid", NULL},
 
 [HA_SAMPLE_DATABASE_AGE] = {"database_age", 30, COLUMNS(
 	LABEL("datname", "datname"),
-	GAUGE("pg_database_connection_limit", "datconnlimit", "-1 = none."),
+	GAUGE("pg_database_connection_limit", "datconnlimit", "Connection limit of the database; -1 means no limit."),
 	GAUGE("pg_database_wraparound_age_datfrozenxid_seconds", "age(datfrozenxid)",
 		  "Age of the oldest transaction ID that is not frozen, in transactions."),
-	GAUGE("pg_database_wraparound_age_datminmxid_seconds", "mxid_age(datminmxid)", "The same of multixacts.")),
+	GAUGE("pg_database_wraparound_age_datminmxid_seconds", "mxid_age(datminmxid)",
+		  "Age of the oldest multixact ID, in multixacts.")),
 	"pg_database ORDER BY greatest(age(datfrozenxid), mxid_age(datminmxid)) DESC", NULL},
 
 [HA_SAMPLE_ACTIVITY] = {"activity", 5, COLUMNS(
 	LABEL("datname", "d.datname"), LABEL("state", "s.state"),
 	UNTYPED("pg_stat_activity_count", "coalesce(a.count, 0)", "Sessions in this state."),
-	UNTYPED("pg_stat_activity_max_tx_duration", "coalesce(a.longest, 0)", "Seconds of their oldest transaction.")),
+	UNTYPED("pg_stat_activity_max_tx_duration", "coalesce(a.longest, 0)",
+			"Age of the oldest transaction in this state, in seconds.")),
 	"pg_database d"
 	" CROSS JOIN unnest('{active,idle,idle in transaction,idle in transaction (aborted)}'::text[]) s(state)"
 	" LEFT JOIN (SELECT datid, state, count(*), extract(epoch FROM clock_timestamp() - min(xact_start)) AS longest"
@@ -121,15 +124,15 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	" ON l.database = d.oid AND l.mode = m || 'lock' WHERE NOT d.datistemplate ORDER BY l.count IS NULL", NULL},
 
 [HA_SAMPLE_WRITERS] = {"writers", 10, COLUMNS(
-	WRITERS("checkpoints_timed", "Checkpoints by time."),
-	WRITERS("checkpoints_req", "Checkpoints that were asked for."),
-	WRITERS("checkpoint_write_time", "Milliseconds in which checkpoints wrote."),
-	WRITERS("checkpoint_sync_time", "Milliseconds in which checkpoints synced."),
+	WRITERS("checkpoints_timed", "Scheduled checkpoints."),
+	WRITERS("checkpoints_req", "Requested checkpoints."),
+	WRITERS("checkpoint_write_time", "Milliseconds that checkpoints spent writing files."),
+	WRITERS("checkpoint_sync_time", "Milliseconds that checkpoints spent syncing files."),
 	WRITERS("buffers_checkpoint", "Buffers that checkpoints wrote."),
 	WRITERS("buffers_clean", "Buffers that the background writer wrote."),
-	WRITERS("maxwritten_clean", "Rounds that it ended because it had written too many."),
-	WRITERS("buffers_backend", "Buffers that other processes wrote; from 17 on by pg_stat_io."),
-	WRITERS("buffers_backend_fsync", "Their own calls of fsync; from 17 on by pg_stat_io."),
+	WRITERS("maxwritten_clean", "Times the background writer stopped because it had written too many buffers."),
+	WRITERS("buffers_backend", "Buffers that other processes wrote; from pg_stat_io in PostgreSQL 17 and later."),
+	WRITERS("buffers_backend_fsync", "Calls of fsync by backends; from pg_stat_io in PostgreSQL 17 and later."),
 	WRITERS("buffers_alloc", "Buffers that were allocated.")),
 	"pg_stat_bgwriter",
 	"pg_stat_bgwriter, (SELECT num_timed AS checkpoints_timed, num_requested AS checkpoints_req,"
@@ -151,10 +154,10 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	GAUGE("pg_replication_slots_active",
 		  "CASE WHEN active OR NOT pg_is_in_recovery() OR starts_with(slot, 'local_') "
 		  "OR NOT EXISTS (SELECT FROM haops.cluster) THEN active::int END",
-		  "1 while the slot is used. None for the idle slots that a standby keeps for a failover."),
-	UNTYPED("pg_replication_slots_pg_wal_lsn_diff", "retained_bytes", "Bytes of WAL that it keeps."),
+		  "1 while the slot is in use. Absent for the idle slots that a standby keeps for a failover."),
+	UNTYPED("pg_replication_slots_pg_wal_lsn_diff", "retained_bytes", "Bytes of WAL that the slot retains."),
 	GAUGE("haops_slot_time_to_loss_seconds", "extract(epoch FROM time_to_loss)",
-		  "Time until it loses WAL that it needs. None while it keeps up."),
+		  "Time until the slot loses required WAL. Absent while its consumer keeps up."),
 	PAGE("used", "least(retained_bytes::float8 / nullif(retained_bytes + safe_bytes, 0), 1)"),
 	PAGE("level", "severity")),
 	"haops.replication_slots ORDER BY severity = 'ok', time_to_loss, slot", NULL},
@@ -168,19 +171,31 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 [HA_SAMPLE_DISK] = {"disk", 15, COLUMNS(
 	LABEL("place", "place"), LABEL("tablespace", "name"),
 	GAUGE("haops_disk_size_bytes", "total_bytes", "Size of the file system."),
-	GAUGE("haops_disk_free_bytes", "free_bytes", "Its space that the server can still use.")),
+	GAUGE("haops_disk_free_bytes", "free_bytes", "Free space in the file system that the server can use.")),
 	"haops.disk_space ORDER BY used_percent DESC NULLS LAST", NULL},
 
 [HA_SAMPLE_ALERTS] = {"alerts", 5, COLUMNS(
 	LABEL("severity", "s"),
-	GAUGE("haops_alerts_firing", "count(a.rule)", "Alerts that fire, and are not suppressed; as far as replayed.")),
+	GAUGE("haops_alerts_firing", "count(a.rule)",
+		  "Firing alerts that are not suppressed. A standby counts the alerts that it has replayed.")),
 	"unnest('{critical,warning,info}'::text[]) s LEFT JOIN haops.alerts a"
 	" ON a.severity = s AND a.fired_at IS NOT NULL AND a.suppressed_by IS NULL GROUP BY s", NULL},
 
+/*
+ * An alert stores its description only in pg_haops.language. Otherwise the Chinese is the rule's text if that has no
+ * placeholders, or the text of the alert's last notification.
+ */
 [HA_SAMPLE_ALERT_LIST] = {"alert_list", 5, COLUMNS(
 	PAGE("id", "alert_id"), PAGE("level", "severity"), PAGE("since", "extract(epoch FROM starts_at)"),
-	PAGE("rule", "rule"), PAGE("summary", "summary"), PAGE("description", "description")),
-	"haops.alerts WHERE fired_at IS NOT NULL AND suppressed_by IS NULL"
+	PAGE("rule", "rule"), PAGE("summary", "summary"), PAGE("description", "description"),
+	PAGE("summary_zh", "SELECT to_jsonb(e) ->> 'summary_zh' FROM haops_internal.alert e WHERE e.alert_id = a.alert_id"),
+	PAGE("description_zh",
+		 "CASE WHEN current_setting('pg_haops.language') = 'zh' THEN a.description ELSE coalesce("
+		 "(SELECT coalesce(r.description_zh, r.description) FROM ONLY haops.alert_rule r"
+		 " WHERE r.name = a.rule AND coalesce(r.description_zh, r.description) !~ '[{}]'),"
+		 " (SELECT n.content #>> '{zh,description}' FROM haops.alert_notification n"
+		 " WHERE n.alert_id = a.alert_id ORDER BY n.transition DESC LIMIT 1)) END")),
+	"haops.alerts a WHERE fired_at IS NOT NULL AND suppressed_by IS NULL"
 	" ORDER BY severity <> 'critical', severity <> 'warning', starts_at LIMIT 20", NULL},
 
 /* Pending alerts too. to_jsonb() reads the columns that the 1.0 catalog lacks. */
@@ -197,7 +212,7 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 [HA_SAMPLE_WATCHED] = {"watched", 2, COLUMNS(
 	LABEL("database", NULL),
 	GAUGE("haops_database_watched", NULL,
-		  "1 if rules and metrics cover its tables, 0 if a worker cannot log in to it."),
+		  "1 if rules and metrics cover the database's tables, 0 if a worker cannot log in to the database."),
 	PAGE("state", NULL)),
 	NULL, NULL},
 
@@ -223,7 +238,7 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	LABEL("datname", "current_database()"), LABEL("database", "current_database()"), LABEL("schemaname", "n.nspname"),
 	LABEL("relname", "coalesce(c.relname, 'other')"),
 	TABLES("seq_scan", "Sequential scans of the table."),
-	TABLES("seq_tup_read", "Rows that they read."),
+	TABLES("seq_tup_read", "Rows read by sequential scans."),
 	TABLES("n_tup_ins", "Rows that were inserted."),
 	TABLES("n_tup_upd", "Rows that were updated."),
 	TABLES("n_tup_del", "Rows that were deleted."),
@@ -239,7 +254,7 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	LABEL("datname", "current_database()"), LABEL("database", "current_database()"), LABEL("schemaname", "n.nspname"),
 	LABEL("indexrelname", "coalesce(c.relname, 'other')"),
 	INDEXES("idx_scan", "Scans of the index."),
-	INDEXES("idx_tup_read", "Entries that they read.")),
+	INDEXES("idx_tup_read", "Index entries read by scans.")),
 	TOP("SELECT oid, pg_stat_get_numscans(oid) AS idx_scan, pg_stat_get_tuples_returned(oid) AS idx_tup_read"
 		" FROM pg_class c WHERE relkind = 'i'", "idx_scan") NAMES_OF("top") " GROUP BY 3, 4", NULL},
 };

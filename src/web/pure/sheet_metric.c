@@ -12,10 +12,10 @@
 
 /* name, help; of the sampler itself */
 #define OWN(X) \
-	X(pg_up, "1 while the sampler gets answers from the server.") \
-	X(pg_exporter_last_scrape_error, "1 if the last try of a sample has failed.") \
-	X(pg_exporter_last_scrape_duration_seconds, "Time that the last samples took together.") \
-	X(haops_series_dropped, "Series for which there was no room.") \
+	X(pg_up, "1 while the sampler can query the server.") \
+	X(pg_exporter_last_scrape_error, "1 if the latest attempt to take any sample failed.") \
+	X(pg_exporter_last_scrape_duration_seconds, "Total duration of the latest samples.") \
+	X(haops_series_dropped, "Series that were dropped because of size limits.") \
 	X(haops_sample_age_seconds, "Time since the `sample` was taken.")
 
 #define OWN_HEAD(name, help) static const char head_of_##name[] = "# HELP " #name " " help "\n# TYPE " #name " gauge\n";

@@ -47,7 +47,7 @@ read_rows(const char *query, bool names_objects, int top, SPIPlanPtr *kept, HaSh
 		*kept = plan;
 	}
 	if (SPI_execute_plan(*kept, &value, NULL, false, ROWS_MAX) != SPI_OK_SELECT)
-		elog(ERROR, "\"%s\" is no query", query);
+		elog(ERROR, "could not execute sample query \"%s\"", query);
 	ha_sheet_begin(sheet, SPI_tuptable->tupdesc->natts);
 	for (uint64 row = 0; row < SPI_processed; row++)
 	{

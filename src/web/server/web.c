@@ -52,13 +52,14 @@ ha_web_define(void)
 	int flags = GUC_DISALLOW_IN_AUTO_FILE | GUC_SUPERUSER_ONLY;
 
 	DefineCustomStringVariable("pg_haops.web_address", "Address and port for health checks, metrics and the page.",
-							   "Empty: none are served. A host name listens on all addresses.", &address, "",
-							   PGC_SIGHUP, flags, ha_guc_check_address, NULL, NULL);
+							   "If empty, nothing is served. With a host name, the server listens on all addresses.",
+							   &address, "", PGC_SIGHUP, flags, ha_guc_check_address, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_parts", "What is served at pg_haops.web_address.", NULL, &parts,
 							   HA_WEB_PARTS_DEFAULT, PGC_SIGHUP, flags, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_tags", "Tags by which health checks can select this server.",
-							   "A list of NAME=VALUE. With noloadbalance=true, a standby gets no readers.", &tags, "",
-							   PGC_SIGHUP, flags, check_tags, NULL, NULL);
+							   "A list of NAME=VALUE. With noloadbalance=true, health checks send no read traffic "
+							   "to this standby.",
+							   &tags, "", PGC_SIGHUP, flags, check_tags, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_cert_file", "Certificate for TLS at pg_haops.web_address.",
 							   "Empty: no TLS.", &cert_file, "", PGC_SIGHUP, flags, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_haops.web_key_file", "Private key for pg_haops.web_cert_file.",
@@ -129,7 +130,9 @@ warn_of(const HaWebSettings *settings)
 	if (wrong == HA_SECRET_FAILED)
 		wrong = strerror(errno);
 	if (wrong != NULL)
-		ereport(WARNING, (errmsg("pg_haops: nobody is let in by \"%s\": %s", settings->password_file, wrong)));
+		ereport(WARNING,
+				(errmsg("pg_haops: all web logins will fail because password file \"%s\" is unusable: %s",
+						settings->password_file, wrong)));
 	if (settings->unknown_part)
 		ereport(
 			WARNING,
@@ -137,7 +140,7 @@ warn_of(const HaWebSettings *settings)
 				"pg_haops: pg_haops.web_parts is not a list of \"health\", \"metrics\", \"cluster\" and \"page\"")));
 	if (!loopback && settings->parts != HA_WEB_HEALTH && (!asks || settings->cert_file[0] == '\0'))
 		ereport(WARNING,
-				(errmsg("pg_haops: metrics and members are exposed to the network at %s without %s", address,
+				(errmsg("pg_haops: metrics and cluster details are exposed to the network at %s without %s", address,
 						asks ? "TLS" : "a password"),
 				 errhint("Set pg_haops.web_cert_file and pg_haops.web_password_file, or pg_haops.web_parts = "
 						 "'health'.")));
@@ -207,7 +210,7 @@ ha_web_serve(HaNow now)
 	{
 		strlcpy(said, helper.error, sizeof(said));
 		again_us = now.mono_us + SAY_AGAIN_US;
-		ereport(WARNING, (errmsg("pg_haops: %s", helper.error), errdetail("It is started again.")));
+		ereport(WARNING, (errmsg("pg_haops: %s", helper.error), errdetail("The process will be restarted.")));
 	}
 	return ha_helper_wait_ms(&helper, now);
 }

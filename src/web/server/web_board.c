@@ -21,7 +21,9 @@ ha_web_board_begin(void)
 	if (board != NULL)
 		ha_board_clear(board);
 	else
-		ereport(WARNING, (errmsg("pg_haops: no health checks and metrics can be served: %m")));
+		ereport(WARNING,
+				(errmsg("pg_haops: could not create shared memory for health checks, metrics and the page: "
+						"%m")));
 }
 
 void
