@@ -77,23 +77,26 @@ refuse_unless_joined(const char *options)
 	if (term == 0)
 		ereport(FATAL,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("this server does not lead the cluster: it gives no WAL to its members"),
-				 errhint("haops.cluster says who leads.")));
+				 errmsg("this server is not the leader, and cannot send WAL to members of the cluster"),
+				 errhint("Query haops.cluster to find the leader.")));
 	if (!ha_receiver_parse(options, &receiver))
 		ereport(FATAL,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("role \"%s\" is for members of the cluster, and this connection does not say which one it is",
+				 errmsg("role \"%s\" is reserved for members of the cluster, but this connection does not identify "
+						"a member",
 						HA_LOGIN_ROLE),
 				 errhint("Create a separate role for backups and other WAL receivers.")));
 	if (receiver.joined_term != term)
 		ereport(FATAL,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("the member has joined term " UINT64_FORMAT ", this server leads in term " UINT64_FORMAT,
-						receiver.joined_term, term),
-				 errdetail("It gets no WAL before it has compared its own with the leader's.")));
+				 errmsg("the connecting member has joined term %llu, but this server is the leader of term %llu",
+						(unsigned long long) receiver.joined_term, (unsigned long long) term),
+				 errdetail("The member cannot receive WAL until it has compared its WAL history with the leader's.")));
 	if (!ha_holders_admit(&receiver.incarnation, receiver.copies))
 		ereport(FATAL,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("this is no member of the cluster, or not any more"),
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("the connecting server is not a member of the cluster, or was removed from "
+						"it"),
 				 errhint("Add it with \"pg_haops join\".")));
 	if (!receiver.copies)
 		ha_walsender_drain_install();
@@ -108,8 +111,8 @@ refuse_without_lease(void)
 	if (!RecoveryInProgress() && ha_gate_look(&view) != HA_GATE_OPEN)
 		ereport(FATAL,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("this server does not hold the lease of the leader: it decodes no WAL"),
-				 errhint("haops.cluster says who leads.")));
+				 errmsg("this server does not hold the lease of the leader: cannot start logical decoding"),
+				 errhint("Query haops.cluster to find the leader.")));
 }
 
 /* Backup tools can take all WAL senders of a standby. When it leads, and waits for its standbys, they must get in. */
@@ -124,7 +127,7 @@ keep_senders_for_members(void)
 	if (left < members)
 		ereport(FATAL,
 				(errcode(ERRCODE_TOO_MANY_CONNECTIONS),
-				 errmsg("the last %d WAL senders are kept for the members of the cluster", members - 1),
+				 errmsg("the last %d WAL senders are reserved for members of the cluster", members - 1),
 				 errhint("Raise max_wal_senders (now %d) on all members, one after the other.", max_wal_senders)));
 }
 
@@ -153,12 +156,12 @@ refuse_old_login(const char *role)
 
 	if (MyStartTimestamp < since && since <= GetCurrentTimestamp()) /* a clock that was set back locks nobody out */
 		ereport(FATAL,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("a change of the cluster's key has begun during this login"), errhint("Connect again.")));
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("a rotation of the cluster's key began during this login"),
+				 errhint("Connect again.")));
 	if (roles != 0 && (roles & (strcmp(role, HA_LOGIN_ROLE) == 0 ? 1 : 2)) == 0)
 		ereport(FATAL,
 				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
-				 errmsg("the key to which the role \"%s\" belongs does not count any more", role)));
+				 errmsg("role \"%s\" belongs to a cluster key that is no longer valid", role)));
 }
 
 /* Whatever pg_hba.conf says: `local all all trust` is meant for applications, and these roles can read all data. */
@@ -168,7 +171,7 @@ refuse_unproven(const Port *port)
 	if (!ha_logins_proves_key(port->hba->auth_method))
 		ereport(FATAL,
 				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
-				 errmsg("the role \"%s\" logs in only by its password", port->user_name),
+				 errmsg("role \"%s\" requires password authentication", port->user_name),
 				 errhint("Move the lines of pg_haops to the top of pg_hba.conf.")));
 }
 
@@ -202,7 +205,7 @@ refuse_retired_password(const char *role)
 	if (!present)
 		ereport(FATAL,
 				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
-				 errmsg("the password of the role \"%s\" does not belong to this member's key", role)));
+				 errmsg("the password of role \"%s\" does not match this member's cluster key", role)));
 }
 
 /*
@@ -223,7 +226,8 @@ watch_member(XactEvent event, void *arg)
 	if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("the role \"%s\" is for members of the cluster, and writes nothing", MyProcPort->user_name)));
+				 errmsg("role \"%s\" is reserved for members of the cluster, and is not allowed to write",
+						MyProcPort->user_name)));
 }
 
 /* As watch_member(). A prepared transaction would outlive its session, with its locks. */
@@ -233,15 +237,14 @@ watch_backup_server(XactEvent event, void *arg)
 	if (event == XACT_EVENT_PRE_PREPARE)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("the role \"%s\" prepares no transactions", HA_LOGIN_BACKUP)));
+				 errmsg("role \"%s\" is not allowed to prepare transactions", HA_LOGIN_BACKUP)));
 	if (event == XACT_EVENT_PRE_COMMIT && TransactionIdIsValid(GetTopTransactionIdIfAny()) &&
 		strcmp(MyProcPort->database_name, ha_guc_database) != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("the role \"%s\" writes nothing in this database", HA_LOGIN_BACKUP)));
+				 errmsg("role \"%s\" is not allowed to write in this database", HA_LOGIN_BACKUP)));
 	if (event == XACT_EVENT_PRE_COMMIT && IsInitProcessingMode() && MyStartTimestamp < ha_guc_key_changed())
-		ereport(FATAL,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("the cluster's key has changed during this login")));
+		ereport(FATAL, (errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("the cluster's key changed during this login")));
 }
 
 static object_access_hook_type prev_object_access = NULL;
@@ -253,13 +256,13 @@ watch_objects(ObjectAccessType access, Oid class, Oid object, int column, void *
 	if (access == OAT_POST_CREATE || access == OAT_POST_ALTER)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("the role \"%s\" creates and alters nothing", HA_LOGIN_BACKUP)));
+				 errmsg("role \"%s\" is not allowed to create or alter objects", HA_LOGIN_BACKUP)));
 	/* It needs no transaction, and consumers of slots would get it. */
 	if (access == OAT_FUNCTION_EXECUTE && object < FirstNormalObjectId &&
 		strcmp(get_func_name(object), "pg_logical_emit_message") == 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("the role \"%s\" emits no messages", HA_LOGIN_BACKUP)));
+				 errmsg("role \"%s\" is not allowed to call pg_logical_emit_message()", HA_LOGIN_BACKUP)));
 	if (prev_object_access != NULL)
 		prev_object_access(access, class, object, column, arg);
 }
@@ -287,7 +290,7 @@ admit_backup_server(void)
 	if (am_db_walsender)
 		ereport(FATAL,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("the role \"%s\" makes no connections for logical replication", HA_LOGIN_BACKUP)));
+				 errmsg("role \"%s\" is not allowed to open logical replication connections", HA_LOGIN_BACKUP)));
 	if (am_walsender)
 		SetConfigOption("application_name", HA_LOGIN_BACKUP, PGC_USERSET, PGC_S_OVERRIDE);
 	keep_formats();
@@ -318,8 +321,9 @@ watch_skipped(ErrorData *report)
 	{
 		if (strstr(report->message, data[i]) != NULL)
 			ereport(ERROR,
-					(errmsg("the copy would lack data: %s", report->message),
-					 errhint("Put the file itself there, and use a tablespace for another disk.")));
+					(errmsg("the copy would be incomplete: %s", report->message),
+					 errhint("Replace the symbolic link with the file or directory itself. To store data on "
+							 "another disk, use a tablespace.")));
 	}
 }
 

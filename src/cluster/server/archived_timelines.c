@@ -71,7 +71,10 @@ end_fetch(void)
 	if (pg_atomic_read_u32(&ha_replication_shmem->archived_tli_last) != asked_tli - 1)
 		pg_atomic_write_u32(&ha_replication_shmem->archived_tli_first, asked_tli);
 	pg_atomic_write_u32(&ha_replication_shmem->archived_tli_last, asked_tli);
-	ereport(LOG, errmsg("pg_haops: the archive has timeline %u, so a promotion will take a higher number", asked_tli));
+	ereport(LOG,
+			errmsg("pg_haops: the archive contains timeline %u, so the next promotion will use a higher "
+				   "timeline number",
+				   asked_tli));
 	return true;
 }
 

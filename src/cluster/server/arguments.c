@@ -24,7 +24,7 @@ read_words(char **arguments)
 	int count = 0;
 
 	if (line == NULL || fd < 0)
-		ereport(FATAL, (errmsg("pg_haops: the command line of the postmaster can't be read: %m")));
+		ereport(FATAL, (errmsg("pg_haops: could not read the command line of the postmaster: %m")));
 	while (size < COMMAND_LINE_MAX - 1 && (got = read(fd, line + size, COMMAND_LINE_MAX - 1 - size)) > 0)
 		size += got;
 	close(fd);

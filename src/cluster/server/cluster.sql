@@ -19,7 +19,7 @@ COMMENT ON COLUMN haops.cluster.role IS 'leader, standby, learner (does not vote
 COMMENT ON COLUMN haops.cluster.state IS 'state of the member in a word: leader, following, silent, ...';
 COMMENT ON COLUMN haops.cluster.votes IS 'whether the member counts for a majority';
 COMMENT ON COLUMN haops.cluster.priority IS
-'of equally advanced members the one with the higher priority is elected; 0: never the leader';
+'election priority: among members with equal WAL, the highest is elected; 0: never the leader';
 COMMENT ON COLUMN haops.cluster.sync IS
 'quorum: commits may wait for this member; async: they do not; NULL: the leader or a witness';
 COMMENT ON COLUMN haops.cluster.term IS 'term in which the last WAL of the member was written';

@@ -86,7 +86,7 @@ issue_orders(bool source_only)
 	conf_again_us = ha_clock_now().boot_us + CONF_AGAIN_US;
 	if (!written)
 	{
-		ha_shmem_log(HA_SEVERITY_CRITICAL, "server.conf in the state directory can't be written");
+		ha_shmem_log(HA_SEVERITY_CRITICAL, "could not write \"server.conf\" in the state directory");
 		return;
 	}
 	ha_box_write(&ha_replication_shmem->orders_box, ha_replication_shmem->orders, &wanted, sizeof(wanted));
@@ -170,12 +170,12 @@ ask_for_promotion(void)
 	{
 		if (failed != promote_above)
 			ha_shmem_log(HA_SEVERITY_CRITICAL,
-						 "timeline numbers can't be reserved in pg_wal: no promotion is asked for");
+						 "cannot start the promotion: could not reserve timeline numbers in pg_wal");
 		failed = promote_above;
 		return;
 	}
 	if (!ha_promotion_ask(promote_above))
-		ha_shmem_log(HA_SEVERITY_CRITICAL, "the file that asks PostgreSQL for its promotion can't be made");
+		ha_shmem_log(HA_SEVERITY_CRITICAL, "cannot start the promotion: could not create the promotion signal file");
 }
 
 void
@@ -278,7 +278,8 @@ ha_control_rejoin(HaComparison comparison, HaId leader)
 		if (!may_clone())
 		{
 			ha_shmem_log(HA_SEVERITY_WARNING,
-						 "this member needs a clone: stop it and run \"pg_haops rejoin --clone\", or use auto_clone");
+						 "this member needs a clone: stop the server and run \"pg_haops rejoin --clone\", or "
+						 "enable pg_haops.auto_clone");
 			rejoin_blocks = HA_BLOCK_NEEDS_CLONE;
 			return;
 		}
@@ -415,7 +416,9 @@ restart_for_demands(const HaNode *node)
 		pg_atomic_read_u32(&ha_replication_shmem->demands_unmet) != 0 &&
 		pg_atomic_read_u32(&ha_rejoin_shmem->rejoin_asked) == 0 && rejoin_us == 0)
 	{
-		ha_shmem_log(HA_SEVERITY_WARNING, "the server restarts, because replay needs higher settings");
+		ha_shmem_log(HA_SEVERITY_WARNING,
+					 "restarting the server, because WAL replay requires higher values of settings such "
+					 "as max_connections");
 		ha_control_rejoin((HaComparison){HA_LINEAGE_STREAM, 0}, node->leader);
 	}
 }
@@ -436,7 +439,9 @@ restart_to_campaign(const HaNode *node, HaUs now_us)
 		node->role != HA_ROLE_REJOINING || ha_configuration_prevents_start() ||
 		pg_atomic_read_u32(&ha_rejoin_shmem->rejoin_asked) != 0)
 		return;
-	ha_shmem_log(HA_SEVERITY_WARNING, "the server restarts, to campaign: there is no leader to be copied");
+	ha_shmem_log(HA_SEVERITY_WARNING,
+				 "restarting the server to take part in the election, because there is no leader to "
+				 "rewind or clone from");
 	ha_control_rejoin((HaComparison){HA_LINEAGE_STREAM, 0}, 0);
 }
 

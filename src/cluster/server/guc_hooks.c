@@ -36,7 +36,7 @@ check_command(char **value, void **extra, GucSource source)
 	if (wrong == NULL)
 		return true;
 	GUC_check_errdetail("%s", wrong);
-	GUC_check_errhint("Give the absolute path of a program and its arguments; details are passed in environment "
+	GUC_check_errhint("Specify the absolute path of a program and its arguments; details are passed in environment "
 					  "variables.");
 	return false;
 }

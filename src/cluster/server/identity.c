@@ -61,7 +61,7 @@ void
 ha_identity_install(void)
 {
 	if (SSL_CTX_get_ex_new_index(0, NULL, context_made, NULL, NULL) < 0)
-		ereport(FATAL, (errmsg("pg_haops: OpenSSL can't be initialized")));
+		ereport(FATAL, (errmsg("pg_haops: could not initialize OpenSSL")));
 }
 
 static const char *

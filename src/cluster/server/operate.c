@@ -43,7 +43,8 @@ known_cluster(void)
 	if (!ha_shmem_status(status) || !status->has_config)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("this server does not take part in its cluster"), errhint("The server's log says why.")));
+				 errmsg("this server does not take part in its cluster"),
+				 errhint("See the server log for the reason.")));
 	return status;
 }
 
@@ -68,20 +69,22 @@ refuse(const HaStatus *status, const HaReply *reply)
 	if (leader == NULL && paused != NULL && reply->answer == HA_ANSWER_NOT_LEADER)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("no member leads: member \"%s\" led when automatic failover was paused, and does not lead yet",
+				 errmsg("the cluster has no leader: failover is paused, and the last leader \"%s\" has not been "
+						"re-elected yet",
 						paused->name),
-				 errhint("It leads again as soon as it can. If it is lost, make sure that it is stopped, and run "
-						 "\"pg_haops failover --force\" on another member.")));
+				 errhint("Wait for that member to become the leader again. If it is permanently lost, make sure "
+						 "that it is stopped, then run \"pg_haops failover --force\" on another member.")));
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("the cluster refused: %s", ha_answer_text(reply->answer)),
+			 errmsg("the cluster refused the request: %s", ha_answer_text(reply->answer)),
 			 leader != NULL && reply->answer == HA_ANSWER_NOT_LEADER ?
 				 errhint("The leader is member \"%s\" at %s, port %u.", leader->name, leader->sql_host,
 						 leader->sql_port) :
 				 paused != NULL && reply->answer == HA_ANSWER_NOT_READY ?
-				 errhint("Automatic failover is paused. End the pause first, with haops.resume().") :
+				 errhint("Automatic failover is paused. Call haops.resume() first.") :
 				 reply->answer == HA_ANSWER_BUSY ?
-				 errhint("Try again when it has ended; haops.cluster and haops.events show its result.") :
+				 errhint("Try again when that operation has finished; haops.cluster and haops.events show its "
+						 "result.") :
 				 0));
 }
 
@@ -124,10 +127,9 @@ ask(const HaStatus *status, HaRequest *request)
 	HaReply reply;
 
 	if (InSecurityRestrictedOperation()) /* the trail would name whoever's session this is */
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-			 errmsg("the cluster can't be changed by an alert rule, or within another security-restricted operation")));
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("cannot change the cluster from an alert rule or another security-restricted operation")));
 	snprintf(request->asker, sizeof(request->asker), "role %.63s from %.50s", role_in_ascii(),
 			 host != NULL ? host : "this server");
 	/* Here, too: the ha worker's lines are dropped when they come faster than they are written. */
@@ -143,7 +145,7 @@ ask(const HaStatus *status, HaRequest *request)
 				 errhint("Look at haops.cluster and haops.events.")));
 	if (reply.answer != HA_ANSWER_DONE)
 		refuse(status, &reply);
-	ereport(LOG, errmsg("pg_haops: the request of role %s is carried out", role_in_ascii()));
+	ereport(LOG, errmsg("pg_haops: the request of role %s was carried out", role_in_ascii()));
 	return cstring_to_text(ha_event_brief(&event, HA_LANGUAGE_EN).text);
 }
 
@@ -220,14 +222,15 @@ ha_api_set_sync(PG_FUNCTION_ARGS)
 	if (wanted < 0 || minimum < 0 || minimum > wanted)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("the numbers must be zero or greater, and the minimum not above the wanted number")));
+				 errmsg("the numbers of standbys must be zero or greater, and the minimum must not exceed the "
+						"wanted number")));
 	request.k_wanted = (uint32) wanted;
 	request.k_min = (uint32) minimum;
 	answer = ask(known_cluster(), &request);
 	if (!await_effect(&request))
-		ereport(WARNING, errmsg("the new rule is not in force yet"),
-				errdetail("Too few members hold the present WAL. Commits wait for them, and the leader goes on trying."
-						  " Until then a failover goes by the old rule."));
+		ereport(WARNING, errmsg("the new synchronous rule is not in force yet"),
+				errdetail("Too few members have the current WAL. Commits wait for them, and the leader keeps "
+						  "retrying. Until then, a failover uses the old rule."));
 	PG_RETURN_TEXT_P(answer);
 }
 
@@ -243,7 +246,7 @@ ha_api_set_vote(PG_FUNCTION_ARGS)
 	answer = ask(status, &request);
 	if (!await_effect(&request))
 		ereport(WARNING, errmsg("the change is stored, but not in force yet"),
-				votes ? errdetail("The member gets its vote when it runs and has caught up.") :
-						errdetail("The member loses its vote when enough of the others answer."));
+				votes ? errdetail("The member becomes a voter when it is running and has caught up.") :
+						errdetail("The member stops being a voter when enough other members are reachable."));
 	PG_RETURN_TEXT_P(answer);
 }

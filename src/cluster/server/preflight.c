@@ -218,7 +218,7 @@ at_the_end(int code, Datum arg)
 	{
 		/* systemd was told that this service is stopping; only a new start helps. */
 		if (!write_wish())
-			write_stderr("pg_haops: could not write the wish to rejoin: %s\n", strerror(errno));
+			write_stderr("pg_haops: could not save the rejoin request in the state directory: %s\n", strerror(errno));
 		unlink(LOCK_FILE);
 		_exit(1);
 	}
@@ -250,12 +250,13 @@ finish_what_was_begun(void)
 	if (stat(path, &st) == 0)
 	{
 		if (tried)
-			ereport(
-				FATAL,
-				(errmsg("pg_haops: this data directory holds an unfinished rewind or clone"),
-				 errdetail("The file \"%s\" exists, and finishing it failed; see above.", path),
-				 errhint(
-					 "Start it again, or run \"pg_haops rejoin\"; \"pg_haops rejoin --clone\" copies the leader.")));
+			ereport(FATAL,
+					(errmsg("pg_haops: a rewind or clone of this data directory is unfinished"),
+					 errdetail("The file \"%s\" exists, and the attempt to finish the operation failed; see the "
+							   "messages above.",
+							   path),
+					 errhint("Start the server again, or run \"pg_haops rejoin\". To copy the leader instead, run "
+							 "\"pg_haops rejoin --clone\".")));
 		become_program(NULL, 0);
 		_exit(1);
 	}
@@ -287,8 +288,8 @@ refuse_second(void)
 	ha_guc_state_path(NULL, directory);
 	if (ha_store_busy(directory))
 		ereport(FATAL,
-				(errmsg("pg_haops: another process works with the state in \"%s\"", directory),
-				 errhint("If \"pg_haops rejoin\" runs, start the server when it has ended.")));
+				(errmsg("pg_haops: another process is using the state directory \"%s\"", directory),
+				 errhint("If \"pg_haops rejoin\" is running, start the server after it has finished.")));
 }
 
 static void
@@ -296,7 +297,7 @@ refuse_in_backups(const char *path)
 {
 	if (ha_guc_is_in_backups(path))
 		ereport(FATAL,
-				(errmsg("pg_haops: \"%s\" holds a secret, and would be in every base backup", path),
+				(errmsg("pg_haops: \"%s\" contains a secret, and would be included in every base backup", path),
 				 errhint("Move pg_haops.key_file and pg_haops.state_directory outside of the data directory.")));
 }
 
@@ -313,7 +314,7 @@ refuse_two_keys(void)
 		(named.st_dev != usual.st_dev || named.st_ino != usual.st_ino))
 		ereport(FATAL,
 				(errmsg("pg_haops: there are two key files, \"%s\" and \"%s\"", ha_guc_key_file, path),
-				 errhint("Remove the second one, or the setting pg_haops.key_file.")));
+				 errhint("Remove the second file, or remove the setting pg_haops.key_file.")));
 }
 
 /* PostgreSQL loads its TLS key after the libraries, and refuses one that the group may read. */
@@ -373,7 +374,7 @@ ha_preflight_install(void (*renew_files)(char *const *arguments, char *config_di
 	}
 	else
 		ereport(LOG,
-				(errmsg("pg_haops: this server is not a member of a cluster, nothing is fenced"),
+				(errmsg("pg_haops: this server is not a member of a cluster, so commits are not fenced"),
 				 errhint("Make it the first member with \"pg_haops create\", or add it with \"pg_haops join\".")));
 }
 

@@ -53,7 +53,9 @@ open_when_forgotten(const HaNode *node)
 		since_us = node->now.boot_us;
 	else if ((ha_demands_closed_again() || node->now.boot_us - since_us > CLOSED_US) &&
 			 ha_restart_ask(node, HA_REQUEST_RESTART) == HA_ANSWER_DONE)
-		ha_shmem_log(HA_SEVERITY_WARNING, "the server restarts to let clients in: a rolling restart has closed it");
+		ha_shmem_log(HA_SEVERITY_WARNING,
+					 "restarting the server to accept connections again: a rolling restart left "
+					 "hot_standby off");
 }
 
 void
@@ -66,7 +68,9 @@ ha_restart_progress(const HaNode *node)
 	stop_us = 0;
 	if (judge(node) != HA_ANSWER_DONE)
 	{
-		ha_shmem_log(HA_SEVERITY_WARNING, "the server does not restart as it was asked to: things have changed");
+		ha_shmem_log(HA_SEVERITY_WARNING,
+					 "canceled the requested restart or clone, because this member's role, leader or "
+					 "configuration has changed");
 		return;
 	}
 	ha_rejoin_shmem->rejoin = (HaComparison){asked == HA_REQUEST_CLONE ? HA_LINEAGE_CLONE : HA_LINEAGE_STREAM, 0};

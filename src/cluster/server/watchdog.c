@@ -157,7 +157,7 @@ log_stands_still(HaUs now_us, HaUs since_us, HaUs limit_us)
 	last_bytes = bytes;
 	if (still && since_us > tried_us && now_us - since_us >= limit_us / 4)
 	{
-		ha_shmem_log(HA_SEVERITY_INFO, "the log is written more slowly than its lines come");
+		ha_shmem_log(HA_SEVERITY_INFO, "log messages are produced faster than they can be written");
 		tried_us = now_us;
 	}
 	return still;

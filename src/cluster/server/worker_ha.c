@@ -79,7 +79,7 @@ complain(const char *what, const char *hint)
 	static char said[512];
 	char text[512];
 
-	snprintf(text, sizeof(text), "this member takes no part and stays fenced: %s", what);
+	snprintf(text, sizeof(text), "this member cannot take part in the cluster, and stays fenced: %s", what);
 	if (strcmp(text, said) == 0)
 		return;
 	strlcpy(said, text, sizeof(said));
@@ -100,7 +100,9 @@ open_store(void)
 	if (error == HA_STORE_OK)
 	{
 		if (store.repaired)
-			ereport(WARNING, (errmsg("pg_haops: one half of the state file was damaged; the other is whole")));
+			ereport(WARNING,
+					(errmsg("pg_haops: one of the two copies in the state file was damaged; using the "
+							"other copy")));
 		return true;
 	}
 	complain(ha_store_text(error), ha_store_hint(error));

@@ -38,7 +38,7 @@ static void
 run(const char *sql)
 {
 	if (SPI_execute(sql, false, 0) < 0)
-		elog(ERROR, "pg_haops: a role of the members can't be changed");
+		elog(ERROR, "pg_haops: could not update a login role of the members");
 }
 
 static bool
@@ -61,7 +61,7 @@ make_secret(const char *password)
 	const char *why = NULL;
 
 	if (!pg_strong_random(salt, sizeof(salt)))
-		elog(ERROR, "pg_haops: no random bytes are to be had");
+		elog(ERROR, "pg_haops: could not generate random numbers");
 	return ha_scram_build_secret((void *) salt, sizeof(salt), ITERATIONS, password, &why);
 }
 
@@ -98,7 +98,7 @@ let_in(const char *role, const HaKey *key)
 	bool right;
 
 	if (!ha_login_password(key, password))
-		elog(ERROR, "pg_haops: no HMAC is to be had");
+		elog(ERROR, "pg_haops: could not compute an HMAC");
 	right = is_password(role, password) && holds("rolcanlogin AND rolreplication", role);
 	if (!granted || !right)
 	{
@@ -111,7 +111,8 @@ let_in(const char *role, const HaKey *key)
 			elog(ERROR, "pg_haops: the statements for the role %s are too long", role);
 		run(sql);
 		ereport(LOG,
-				(errmsg("pg_haops: the role %s has its rights, and the password that belongs to the cluster's key",
+				(errmsg("pg_haops: updated role %s with the required privileges and the password derived from the "
+						"cluster's key",
 						role)));
 	}
 	ha_mac_wipe(password, sizeof(password));
@@ -142,7 +143,7 @@ let_backup_server_in(const HaKeyring *ring)
 	char password[HA_LOGIN_PASSWORD_SIZE];
 
 	if (!ha_login_backup_password(&ring->key, password))
-		elog(ERROR, "pg_haops: no HMAC is to be had");
+		elog(ERROR, "pg_haops: could not compute an HMAC");
 	if (!holds("true", HA_LOGIN_BACKUP))
 		run("CREATE ROLE " HA_LOGIN_BACKUP);
 	if (!holds(rights, HA_LOGIN_BACKUP))
@@ -246,7 +247,7 @@ ha_worker_login_main(Datum arg)
 	ha_workers_begin_session("pg_haops login");
 	ha_guc_key_path(path);
 	if (ha_keyring_read(path, &ring) != HA_KEY_OK)
-		elog(ERROR, "pg_haops: the key file \"%s\" can't be read", path);
+		elog(ERROR, "pg_haops: could not read the key file \"%s\"", path);
 
 	/* An error would take the statement into the log, with what PostgreSQL keeps of the password. */
 	SetConfigOption("log_error_verbosity", "terse", PGC_SUSET, PGC_S_OVERRIDE);

@@ -79,9 +79,9 @@ world_take_key(void *self, HaKeyStep step, const HaKey *key, HaKeyring *keys, Ha
 	ha_guc_key_path(path);
 	ha_guc_state_path(NULL, state);
 	if (pg_atomic_read_u32(&ha_replication_shmem->receivers_locked) != 0)
-		return ha_fault(fault, NULL, "this member waits for an election");
+		return ha_fault(fault, NULL, "this member is waiting for an election");
 	if (!ha_keyring_may_follow(keys, key))
-		return ha_fault(fault, NULL, "this key belongs to the same role as the one in use");
+		return ha_fault(fault, NULL, "the new key maps to the same login role as the current key");
 	if (!ha_keyring_step(path, step, key, keys, fault) ||
 		!ha_login_write_authority(state, &keys->key, keys->two ? &keys->also : NULL, fault) ||
 		!ha_login_write_passfile(state, &keys->key, keys->two ? &keys->also : NULL, fault))
