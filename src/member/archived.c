@@ -43,7 +43,7 @@ ha_archived_mark(const char *data, const char *below, HaFault *fault)
 	}
 	if (dir != NULL)
 		closedir(dir);
-	return ok || ha_fault(fault, NULL, "\"%s/archive_status\" can't be written: %s", wal, strerror(errno));
+	return ok || ha_fault(fault, NULL, "could not write to directory \"%s/archive_status\": %s", wal, strerror(errno));
 }
 
 void

@@ -192,20 +192,28 @@ tell_nobody_leads(const Answers *answers, HaFault *fault)
 	int bit = 0;
 
 	if (leader == NULL && config->member_count > 0 && !ha_quorum(config, answers->answered, config->voters))
-		return ha_fault(fault, "start the others; if they run, pg_haops doctor says why they do not answer",
-						"no member leads at the moment, and no majority of the voters answers");
+		return ha_fault(fault,
+						"start the other members; if they are running, run pg_haops doctor to find out why "
+						"they do not answer",
+						"the cluster has no leader, and a majority of the voters cannot be reached");
 	if (leader == NULL)
-		return ha_fault(fault, "pg_haops status shows what each member sees", "no member leads at the moment");
+		return ha_fault(fault, "run pg_haops status to see the state of each member", "the cluster has no leader");
 	snprintf(hint, sizeof(hint),
-			 "%s leads again as soon as it can; if it is lost, make sure that it is stopped, and "
-			 "run pg_haops failover --force on another member",
+			 "wait for %s to become the leader again; if it is permanently lost, make sure that it is stopped, "
+			 "then run pg_haops failover --force on another member",
 			 leader->name);
 	if (!ha_set_has(answers->answered, leader->id))
-		return ha_fault(fault, hint, "no member leads: %s led when automatic failover was paused, and does not answer",
+		return ha_fault(fault, hint,
+						"the cluster has no leader: failover is paused, and the last leader %s does not answer",
 						leader->name);
 	block = ha_members_next_block(answers->blocks[leader->id], &bit);
-	return ha_fault(fault, hint, "no member leads: %s led when automatic failover was paused, and %s%s", leader->name,
-					block != NULL ? "may not lead now: " : "does not lead yet", block != NULL ? block : "");
+	if (block != NULL)
+		return ha_fault(fault, hint,
+						"the cluster has no leader: failover is paused, and the last leader %s is not eligible: %s",
+						leader->name, block);
+	return ha_fault(fault, hint,
+					"the cluster has no leader: failover is paused, and the last leader %s has not been re-elected yet",
+					leader->name);
 }
 
 /*
@@ -264,7 +272,7 @@ look_once(HaContact *contact, HaStatus *status, HaOperator **op, HaUs until_us, 
 	if (answers.answered != 0 && found.code != HA_FAULT_PEER_PROTOCOL)
 		tell_nobody_leads(&answers, &found);
 	if (found.text[0] == '\0')
-		ha_fault(&found, NULL, "no member has answered in time");
+		ha_fault(&found, NULL, "no member answered in time");
 	found.lasting = lasting;
 	if (fault->text[0] == '\0' || ha_clock_now().mono_us < until_us)
 		*fault = found;
@@ -302,7 +310,7 @@ ha_contact_member(HaContact *contact, const HaMember *member, HaStatus *status, 
 	HaOperator *op;
 
 	if (ha_member_is_arbiter(member))
-		return ha_fault(fault, NULL, "etcd is no server of this cluster");
+		return ha_fault(fault, NULL, "etcd is not a node or witness of this cluster");
 	if (!ask_one(contact, &place, status, &op, limit_us, fault))
 		return false;
 	ha_operator_close(op);
@@ -328,8 +336,8 @@ ha_contact_request(HaContact *contact, HaTerm term, const HaRequest *request, Ha
 		if (term != 0 && status.term != term)
 		{
 			ha_operator_close(op);
-			return ha_fault(fault, "pg_haops status shows the members; try again if needed",
-							"the leadership has changed meanwhile: %s leads, in term %" PRIu64,
+			return ha_fault(fault, "check the members with pg_haops status, then try again if needed",
+							"the leader changed during this command: %s is now the leader of term %" PRIu64,
 							ha_members_name(&status, status.id), status.term);
 		}
 		left_us = until_us - ha_clock_now().mono_us;
@@ -346,9 +354,9 @@ ha_contact_request(HaContact *contact, HaTerm term, const HaRequest *request, Ha
 			return ha_fault(fault,
 							reply->answer == HA_ANSWER_BUSY ? "try again when that operation has finished" :
 								reply->answer == HA_ANSWER_NOT_READY ?
-															  "pg_haops status shows the state of each member" :
+															  "run pg_haops status to see the state of each member" :
 															  NULL,
-							"the leader refuses: %s", ha_answer_text(reply->answer));
+							"the leader refused the request: %s", ha_answer_text(reply->answer));
 	}
 }
 

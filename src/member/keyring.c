@@ -87,7 +87,7 @@ ha_keyring_of_role(const HaKeyring *ring, const char *role)
 static bool
 write_failed(const char *path, HaFault *fault)
 {
-	return ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+	return ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
 }
 
 bool
@@ -147,14 +147,14 @@ is_young(const char *path)
 bool
 ha_keyring_step(const char *path, HaKeyStep step, const HaKey *key, HaKeyring *ring, HaFault *fault)
 {
-	static const char other[] = HA_KEY_OTHER_CHANGE " has not ended: run pg_haops rotate-key on this member";
+	static const char other[] = HA_KEY_OTHER_CHANGE " has not finished: run pg_haops rotate-key on this member";
 	bool used = memcmp(ring->key.byte, key->byte, HA_KEY_SIZE) == 0;
 	bool kept = ring->two && memcmp(ring->also.byte, key->byte, HA_KEY_SIZE) == 0;
 	static const HaKey none;
 	char next[PATH_MAX];
 
 	if (memcmp(none.byte, key->byte, HA_KEY_SIZE) == 0)
-		return ha_fault(fault, NULL, "a key of zeros is no key");
+		return ha_fault(fault, NULL, "a key that contains only zeros is not valid");
 	if (step == HA_KEY_FORGET && used && !ring->begun)
 		return true; /* there is no old one; a new one may belong to a change that has just begun */
 	if (step == HA_KEY_FORGET)
@@ -167,7 +167,7 @@ ha_keyring_step(const char *path, HaKeyStep step, const HaKey *key, HaKeyring *r
 		return use(path, key, ring, fault);
 	if (step == HA_KEY_CLAIM && ring->two && !kept && is_young(path))
 		return ha_fault(fault, NULL,
-						HA_KEY_OTHER_CHANGE " began a moment ago: wait for its end, or a minute if it has failed");
+						HA_KEY_OTHER_CHANGE " began a moment ago: wait until it ends, or one minute if it failed");
 	if (!other_path(next, path, NEXT) || !ha_key_write(next, key))
 		return write_failed(next, fault);
 	ring->also = *key;

@@ -32,11 +32,11 @@ owned_by_us(const char *path, HaFault *fault)
 	struct stat about;
 
 	if (stat(path, &about) != 0)
-		return ha_fault(fault, NULL, "\"%s\" can't be looked at: %s", path, strerror(errno));
+		return ha_fault(fault, NULL, "could not access \"%s\": %s", path, strerror(errno));
 	if (about.st_uid == geteuid() && about.st_uid != 0)
 		return true;
 	owner = getpwuid(about.st_uid);
-	snprintf(hint, sizeof(hint), "run it as the user %s",
+	snprintf(hint, sizeof(hint), "run this command as the user %s",
 			 owner != NULL && about.st_uid != 0 ? owner->pw_name : "who runs PostgreSQL");
 	return ha_fault(fault, hint, "\"%s\" does not belong to the user who runs pg_haops", path);
 }
@@ -46,8 +46,8 @@ not_root(HaFault *fault)
 {
 	if (geteuid() != 0)
 		return true;
-	return ha_fault(fault, "run it as the user who runs PostgreSQL, postgres for instance",
-					"root can't run PostgreSQL's programs");
+	return ha_fault(fault, "run this command as the user who runs PostgreSQL, for example postgres",
+					"PostgreSQL programs cannot be run as root");
 }
 
 /* ---- Places ---- */
@@ -137,7 +137,9 @@ has_configuration(const HaLocal *local, HaFault *fault)
 	char path[PATH_MAX];
 
 	return (ha_files_path(path, local->config, "postgresql.conf") && ha_files_exists(path)) ||
-		ha_fault(fault, "name the directory that holds this server's postgresql.conf and pg_hba.conf with --config",
+		ha_fault(fault,
+				 "use --config to specify the directory that contains this server's postgresql.conf and "
+				 "pg_hba.conf",
 				 "there is no postgresql.conf in \"%s\"", local->config);
 }
 
@@ -176,14 +178,14 @@ ha_local_settle(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 	int major;
 
 	if (realpath(local->data, real) == NULL)
-		return ha_fault(fault, NULL, "\"%s\" can't be found: %s", local->data, strerror(errno));
+		return ha_fault(fault, NULL, "could not access \"%s\": %s", local->data, strerror(errno));
 	memcpy(local->data, real, sizeof(real));
 	if (!owned_by_us(local->data, fault) || !ha_pgdata_major(local->data, &major, fault))
 		return false;
 	if (major != local->major)
-		return ha_fault(fault, "name the programs of the right version with --programs",
-						"\"%s\" is of PostgreSQL %d, the programs in \"%s\" are of %d", local->data, major,
-						local->programs, local->major);
+		return ha_fault(fault, "specify the directory of the matching PostgreSQL programs with --programs",
+						"data directory \"%s\" is for PostgreSQL %d, but the programs in \"%s\" are version %d",
+						local->data, major, local->programs, local->major);
 	if (places->config == NULL)
 		place_config(local);
 	else if (!absolute(places->config, local->config, fault))
@@ -205,8 +207,11 @@ owns_config(const HaLocal *local, HaFault *fault)
 		!ha_pgdata_setting(local->programs, local->config, "data_directory", named, &(HaFault){0}) ||
 		!ha_files_path(version, named, "PG_VERSION") || !ha_files_exists(version) || stat(named, &theirs) != 0 ||
 		stat(local->data, &ours) != 0 || (theirs.st_dev == ours.st_dev && theirs.st_ino == ours.st_ino) ||
-		ha_fault(fault, "give --config a copy of it that names its own data_directory, hba_file and ident_file",
-				 "the configuration in \"%s\" is that of another server, in \"%s\"", local->config, named);
+		ha_fault(fault,
+				 "copy the configuration, set data_directory, hba_file and ident_file for this server in "
+				 "the copy, and specify the copy with --config",
+				 "the configuration in \"%s\" belongs to another server, whose data directory is \"%s\"", local->config,
+				 named);
 }
 
 bool
@@ -214,7 +219,7 @@ ha_local_open(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 {
 	memset(local, 0, sizeof(*local));
 	if (!ha_files_is_directory(places->data))
-		return ha_fault(fault, NULL, "there is no directory \"%s\"", places->data);
+		return ha_fault(fault, NULL, "directory \"%s\" does not exist or is not accessible", places->data);
 	return absolute(places->data, local->data, fault) && not_root(fault) && find_programs(local, places, fault) &&
 		ha_local_settle(local, places, fault) && owns_config(local, fault);
 }
@@ -250,8 +255,9 @@ ha_local_open_new(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 		return false;
 	if (!ha_files_is_empty(local->data))
 		return ha_fault_coded(fault, errno == ENOTEMPTY ? HA_FAULT_DIRECTORY_NOT_EMPTY : HA_FAULT_OTHER,
-							  "name a directory that is empty or does not exist",
-							  errno == ENOTEMPTY ? "\"%s\" is not empty" : "\"%s\" can't be used", local->data);
+							  "specify a directory that is empty or does not exist",
+							  errno == ENOTEMPTY ? "\"%s\" is not empty" : "cannot use \"%s\" as a data directory",
+							  local->data);
 	return places->config == NULL ||
 		(absolute(places->config, local->config, fault) && has_configuration(local, fault) &&
 		 ha_private_is_ours(local->config, fault));
@@ -317,7 +323,7 @@ ha_local_peek(const HaLocal *local, HaHard *hard, HaFault *fault)
 
 	if (!ha_local_is_member(local) && local->state_inside)
 		return ha_fault(fault, "specify a member with --data, or set one up with pg_haops create or join",
-						"\"%s\" is no member of a cluster", local->data);
+						"\"%s\" is not a member of a cluster", local->data);
 	error = ha_store_peek(local->state, hard);
 	return error == HA_STORE_OK || ha_local_store_fault(local, error, fault);
 }
@@ -330,7 +336,7 @@ ha_local_read_key(const char *path, HaKey *key, HaFault *fault)
 
 	if (error == HA_KEY_OK)
 		return true;
-	return ha_fault(fault, ha_key_hint(error), "the key file \"%s\": %s%s%s", path, ha_key_text(error),
+	return ha_fault(fault, ha_key_hint(error), "could not use the key file \"%s\": %s%s%s", path, ha_key_text(error),
 					error == HA_KEY_FAILED ? ": " : "", error == HA_KEY_FAILED ? strerror(number) : "");
 }
 
@@ -344,7 +350,8 @@ ha_local_make_state(const HaLocal *local, HaFault *fault)
 		return false;
 	ok = ok && chmod(local->state, 0700) == 0 && ha_files_sync_directory(folder) &&
 		ha_files_sync_directory(local->data);
-	return ok || ha_fault(fault, NULL, "the state directory \"%s\" can't be made: %s", local->state, strerror(errno));
+	return ok ||
+		ha_fault(fault, NULL, "could not create the state directory \"%s\": %s", local->state, strerror(errno));
 }
 
 bool
@@ -365,7 +372,7 @@ ha_local_note_request(const HaLocal *local, HaEventCode what, const char *host, 
 	ok = fd >= 0 && dprintf(fd, "%s\n", HA_EVENT(what, asker, when, host, member).text) > 0 && fsync(fd) == 0 &&
 		ha_files_sync_directory(local->state);
 	if (!ok)
-		(void) ha_fault(fault, NULL, "\"%s\" can't be written: %s", path, strerror(errno));
+		(void) ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
 	if (fd >= 0)
 		close(fd);
 	return ok;
@@ -385,9 +392,10 @@ ha_local_owns_state(const char *data, const char *state, HaFault *fault)
 	if (owner != NULL && stat(owner, &there) == 0 && stat(data, &here) == 0 &&
 		(there.st_dev != here.st_dev || there.st_ino != here.st_ino))
 		ok = ha_fault(fault,
-					  "if this is a copy, take pg_haops.state_directory and the include of server.conf out of its "
-					  "configuration; if the member has moved here, remove the file \"" HA_LOCAL_OWNER "\" there",
-					  "the state in \"%s\" is that of \"%s\"", state, owner);
+					  "if this server is a copy, remove pg_haops.state_directory and the include of server.conf "
+					  "from its configuration; if the member was moved here, remove the file "
+					  "\"" HA_LOCAL_OWNER "\" from the state directory",
+					  "state directory \"%s\" belongs to the data directory \"%s\"", state, owner);
 	free(owner);
 	return ok;
 }

@@ -45,6 +45,7 @@ ha_outside_check(const char *data, const char *state, const HaControl *control, 
 
 	return !was_primary(data, control) || !stood_by(hard, tli, ha_watermark_read(state)) ||
 		ha_fault_lasting(fault, NULL,
-						 "its data has run as a primary, on timeline %u, and the cluster knows it as a standby",
+						 "the data directory has run as a primary on timeline %u, although the cluster knows this "
+						 "member as a standby",
 						 (unsigned) tli);
 }

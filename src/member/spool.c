@@ -27,7 +27,7 @@ ha_spool_write(const char *path, const HaEventRecord *record, uint32_t count, Ha
 	bool written;
 
 	if (bytes == NULL)
-		return ha_fault(fault, "It is tried again.", "there is no memory for the events of the cluster");
+		return ha_fault(fault, "The write will be retried.", "out of memory while saving the cluster's events");
 	ha_put_bytes(&writer, magic, sizeof(magic));
 	ha_put_u32(&writer, FORMAT);
 	ha_put_u32(&writer, count);
@@ -37,8 +37,8 @@ ha_spool_write(const char *path, const HaEventRecord *record, uint32_t count, Ha
 	written = !writer.bad && ha_files_write(path, bytes, writer.used, 0600);
 	if (!written)
 		(void) ha_fault(fault, "Check the disk and the directory's permissions.",
-						"the events of the cluster can't be written to \"%s\": %s", path,
-						writer.bad ? "one of them breaks its own rules" : strerror(errno));
+						"could not write the cluster's events to \"%s\": %s", path,
+						writer.bad ? "an event is invalid" : strerror(errno));
 	free(bytes);
 	return written;
 }
@@ -80,12 +80,13 @@ ha_spool_read(const char *path, HaEventRecord record[HA_EVENTS_KEPT], HaFault *f
 		return 0;
 	if (bytes == NULL)
 	{
-		(void) ha_fault(fault, hint, "the events of the cluster can't be read from \"%s\": %s", path, strerror(errno));
+		(void) ha_fault(fault, hint, "could not read the cluster's events from \"%s\": %s", path, strerror(errno));
 		return -1;
 	}
 	count = decode((const uint8_t *) bytes, size, record);
 	free(bytes);
 	if (count < 0)
-		(void) ha_fault(fault, hint, "the events of the cluster in \"%s\" are damaged, or of another version", path);
+		(void) ha_fault(fault, hint, "event file \"%s\" is damaged, or was written by another version of pg_haops",
+						path);
 	return count;
 }

@@ -255,7 +255,7 @@ keep_lonely(const Space *any, HaStampsWork work, HaFault *fault)
 			continue;
 		if (strstr(name, OPEN) == NULL && work != HA_STAMPS_TAKE)
 		{
-			snprintf(hint, sizeof(hint), "recreate it; if the tablespace was dropped, remove base/%s", name);
+			snprintf(hint, sizeof(hint), "recreate the link; if the tablespace was dropped, remove base/%s", name);
 			return ha_fault(fault, hint, "the link \"%s\" to a tablespace is missing", link);
 		}
 		if (work >= HA_STAMPS_TAKE)
@@ -291,9 +291,10 @@ keep_one(Space *space, HaStampsWork work, HaFault *fault)
 			(void) record_new(space, false);
 		return ha_fault(
 			fault,
-			"run pg_haops rejoin --clone; or mount the right one, unless the server has run on another; to go on "
-			"with this one, whatever rows it lacks, make the directory \"" HA_STAMPS_ACCEPT "\" there",
-			"the volume of \"%s\" is not the one that the data directory was last used with, or not as new",
+			"run pg_haops rejoin --clone; or mount the correct volume, but only if the server has not run with the "
+			"wrong volume; to accept the mounted volume although rows may be missing, create the subdirectory "
+			"\"" HA_STAMPS_ACCEPT "\" in that tablespace directory",
+			"tablespace directory \"%s\" is on a wrong or outdated volume: it does not match the data directory",
 			space->volume);
 	}
 	if (work == HA_STAMPS_OPEN && space->recorded && !space->stamp.open)

@@ -25,27 +25,31 @@ static const struct
 } errors[HA_STORE_ERROR_COUNT] = {
 	[HA_STORE_OK] = {"the state file is in order", NULL},
 	[HA_STORE_NO_DIRECTORY] = {"the state directory could not be opened", NULL},
-	[HA_STORE_UNSAFE_DIRECTORY] = {"the state directory belongs to another user, or others may write in it",
-								   "make the server's user its owner and set its mode to 0700"},
-	[HA_STORE_MISSING] = {"there is no state file", "a member that lost it joins again with: pg_haops join --adopt"},
-	[HA_STORE_EXISTS] = {"there is a state file already",
-						 "this directory belongs to a cluster; let it leave that one first"},
-	[HA_STORE_UNSAFE] = {"the state file belongs to another user, is no regular file, or others have rights on it",
-						 "make the server's user its owner and set its mode to 0600"},
+	[HA_STORE_UNSAFE_DIRECTORY] = {"the state directory belongs to another user, or is writable by group or others",
+								   "make the user that runs the member the owner of the directory, and set its "
+								   "mode to 0700"},
+	[HA_STORE_MISSING] = {"there is no state file",
+						  "if the member has lost its state, add it again with: pg_haops join --adopt"},
+	[HA_STORE_EXISTS] = {"a state file already exists",
+						 "this directory belongs to a cluster; remove the member from that cluster first with "
+						 "pg_haops leave"},
+	[HA_STORE_UNSAFE] = {"the state file belongs to another user, is not a regular file, or is accessible by group "
+						 "or others",
+						 "make the user that runs the member the owner of the file, and set its mode to 0600"},
 	[HA_STORE_BUSY] = {"another process has the state file open", "stop the member that runs on this directory first"},
 	[HA_STORE_FOREIGN] =
-		{"the state file is a copy of another member's, or was moved here",
-		 "it takes no part; if it was moved, run pg_haops relocate; if it is a copy, pg_haops uninstall; if it is "
-		 "to replace the member, remove the member with pg_haops leave, then run: pg_haops join --adopt"},
+		{"the state file was copied from another member, or was moved here",
+		 "if this member was moved, run pg_haops relocate; if it is a copy, run pg_haops uninstall; to replace the "
+		 "original member with this copy, remove the original with pg_haops leave, then run: pg_haops join --adopt"},
 	[HA_STORE_BROKEN] = {"the state file is damaged",
-						 "a member that lost its state joins again with: pg_haops join --adopt"},
+						 "if the member has lost its state, add it again with: pg_haops join --adopt"},
 	[HA_STORE_NEWER] = {"the state file was written by a newer release of pg_haops", "install that release"},
-	[HA_STORE_IMPOSSIBLE] = {"the state to be saved holds values that cannot be", NULL},
-	[HA_STORE_BACKWARDS] = {"the state to be saved goes back behind what is on the disk", NULL},
+	[HA_STORE_IMPOSSIBLE] = {"the state to be saved contains invalid values", NULL},
+	[HA_STORE_BACKWARDS] = {"the state to be saved is older than the state on disk", NULL},
 	[HA_STORE_FAILED] = {"the state file could not be read or written",
-						 "the member takes no part until it is started again on a disk that works"},
-	[HA_STORE_DEAD] = {"the state file could not be written before, and is not used again",
-					   "the member takes no part until it is started again on a disk that works"},
+						 "fix the disk, then restart the member; it cannot take part in the cluster until then"},
+	[HA_STORE_DEAD] = {"the state file is no longer used, because an earlier write failed",
+					   "fix the disk, then restart the member; it cannot take part in the cluster until then"},
 };
 
 static const HaStoreCalls system_calls = {pread, pwrite, fdatasync, fsync, posix_fallocate, posix_fadvise};

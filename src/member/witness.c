@@ -34,7 +34,7 @@ store_fault(HaStoreError error, const char *state, HaFault *fault)
 	bool named = error == HA_STORE_NO_DIRECTORY || error == HA_STORE_FAILED;
 	const char *why = named ? strerror(errno) : "";
 
-	return ha_fault(fault, ha_store_hint(error), "the state in \"%s\" can not be used: %s%s%s", state,
+	return ha_fault(fault, ha_store_hint(error), "could not use the state directory \"%s\": %s%s%s", state,
 					ha_store_text(error), named ? ": " : "", why);
 }
 
@@ -42,7 +42,7 @@ static bool
 key_fault(const char *path, HaKeyError error, HaFault *fault)
 {
 	return error == HA_KEY_OK ||
-		ha_fault(fault, ha_key_hint(error), "the key file \"%s\" can not be used: %s", path, ha_key_text(error));
+		ha_fault(fault, ha_key_hint(error), "could not use the key file \"%s\": %s", path, ha_key_text(error));
 }
 
 static bool
@@ -56,7 +56,7 @@ file_path(char path[PATH_MAX], const char *state, const char *name, HaFault *fau
 {
 	if (ha_files_path(path, state, name))
 		return true;
-	return ha_fault(fault, NULL, "the name of the state directory is too long");
+	return ha_fault(fault, NULL, "the path of the state directory is too long");
 }
 
 bool
@@ -76,8 +76,8 @@ keep_own_key(const char *state, const HaKey *cluster_key, const HaUuid *incarnat
 	if (!file_path(path, state, HA_WITNESS_KEY, fault) || !ha_keyring_remove_second(path, fault))
 		return false;
 	if (!ha_key_derive(cluster_key, incarnation, key))
-		return ha_fault(fault, NULL, "no HMAC is to be had");
-	return ha_key_write(path, key) || ha_fault(fault, NULL, "can not write \"%s\": %s", path, strerror(errno));
+		return ha_fault(fault, NULL, "could not compute an HMAC");
+	return ha_key_write(path, key) || ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
 }
 
 static bool
@@ -117,9 +117,9 @@ choose_incarnation(const char *state, HaUuid *incarnation, HaFault *fault)
 	}
 	free(found);
 	if (!ha_mac_random(incarnation->byte, sizeof(incarnation->byte)))
-		return ha_fault(fault, NULL, "no random numbers are to be had");
+		return ha_fault(fault, NULL, "could not generate random numbers");
 	return ha_files_write(path, incarnation->byte, sizeof(incarnation->byte), 0600) ||
-		ha_fault(fault, NULL, "can not write \"%s\": %s", path, strerror(errno));
+		ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
 }
 
 /* ---- Joining ---- */
@@ -162,10 +162,10 @@ judge(Quest *quest, const HaReply *reply, const char *name, HaFault *fault)
 			return OUTCOME_AGAIN;
 		case HA_ANSWER_TAKEN:
 			(void) ha_fault(fault, "remove that member first (pg_haops leave), or choose another name",
-							"the cluster has a member named \"%s\" already", name);
+							"the cluster already has a member named \"%s\"", name);
 			return OUTCOME_NO;
 		default:
-			(void) ha_fault(fault, NULL, "the cluster does not take this witness: %s", ha_answer_text(reply->answer));
+			(void) ha_fault(fault, NULL, "the cluster refused to add this witness: %s", ha_answer_text(reply->answer));
 			return OUTCOME_NO;
 	}
 }
@@ -258,7 +258,7 @@ ha_witness_join(const HaWitnessPlan *plan, HaUs limit_us, HaFault *fault)
 	bool ok;
 
 	if (!ha_name_valid(plan->name))
-		return ha_fault(fault, "1 to 31 letters, digits, - or _", "\"%s\" is no name for a member", plan->name);
+		return ha_fault(fault, "use 1 to 31 letters, digits, - or _", "\"%s\" is not a valid member name", plan->name);
 	if (!ha_private_claim(plan->state, fault) || !choose_incarnation(plan->state, &member->incarnation, fault) ||
 		(plan->read == NULL && !read_key(plan->key, &key, fault)))
 		return false;
@@ -297,13 +297,15 @@ ha_witness_is_known(const HaWitnessPlan *plan, HaFault *fault)
 	if (!answers)
 		return true;
 	if (!ha_uuid_equal(&status.cluster, &hard.cluster))
-		return ha_fault(fault, "if that cluster is gone, delete the directory, and run this again; else give --state",
-						"\"%s\" holds the witness of another cluster", plan->state);
+		return ha_fault(fault,
+						"if that cluster no longer exists, delete the directory and run this command again; "
+						"otherwise specify another directory with --state",
+						"\"%s\" belongs to a witness of another cluster", plan->state);
 	self = ha_config_member(&status.config, hard.id);
 	return (self != NULL && ha_uuid_equal(&self->incarnation, &hard.incarnation)) ||
 		ha_version_compare(status.config.version, hard.config.version) < 0 ||
-		ha_fault(fault, "to join again, stop the witness, delete the directory, and run this again",
-				 "\"%s\" holds a witness that was removed from the cluster", plan->state);
+		ha_fault(fault, "to join again, stop the witness, delete the directory, and run this command again",
+				 "\"%s\" belongs to a witness that was removed from the cluster", plan->state);
 }
 
 /* ---- Taking part ---- */
@@ -382,22 +384,22 @@ ha_witness_run(const char *state, const char *listen_host, uint16_t listen_port,
 	log_requests(state, &self);
 	ha_resolver_keep_in(state);
 	if (store.repaired)
-		log(HA_SEVERITY_WARNING, "one of the two slots of the state file could not be read; it was written anew");
+		log(HA_SEVERITY_WARNING, "one of the two copies in the state file could not be read, and was rewritten");
 	snprintf(options.listen_host, sizeof(options.listen_host), "%s", listen_host);
 	options.store = &store;
 	engine = ha_alone_open(&options, &world, fault);
 	if (engine != NULL)
 	{
-		log(HA_SEVERITY_INFO, "the witness takes part");
+		log(HA_SEVERITY_INFO, "witness started");
 		while (ha_alone_turn(engine))
 			;
-		log(HA_SEVERITY_INFO, "the witness ends: it was told to");
+		log(HA_SEVERITY_INFO, "witness stopped by a signal");
 		ha_engine_resign(engine, HA_RESIGN_STOPPING);
 		ha_engine_flush_bound(engine);
 		ha_engine_close(engine);
 	}
 	else
-		(void) ha_fault_prefix(fault, "the witness can not take part: ");
+		(void) ha_fault_prefix(fault, "could not start the witness: ");
 	ha_store_close(&store);
 	return engine != NULL;
 }

@@ -44,7 +44,7 @@ HaEngine *
 ha_alone_open(HaEngineOptions *options, const HaWorld *world, HaFault *fault)
 {
 	HaEngine *engine = NULL;
-	char text[256] = "no descriptor for signals is to be had";
+	char text[256] = "could not create a file descriptor for signals";
 
 	options->times = times_of(&options->store->hard);
 	if (signals < 0)

@@ -75,12 +75,9 @@ ha_ask_request(HaEngine *engine, HaLink link, const HaRequest *request)
 	HaEvent event = {.kind = HA_EVENT_REQUEST, .request = &numbered};
 
 	if (link != 0 && request->asker[0] != '\0')
-	{
-		size_t used = strlen(numbered.asker);
-
-		snprintf(numbered.asker + used, sizeof(numbered.asker) - used, " %s %s",
-				 strstr(request->asker, " from ") != NULL ? "through" : "from", ha_peers_address(engine->peers, link));
-	}
+		snprintf(numbered.asker, sizeof(numbered.asker),
+				 strstr(request->asker, " from ") != NULL ? "%s, forwarded by %s" : "user %s from %s", request->asker,
+				 ha_peers_address(engine->peers, link));
 	asked = numbered;
 	if (member != NULL)
 		memcpy(asked.member.name, member->name, sizeof(asked.member.name)); /* it may be gone when it is told */

@@ -26,7 +26,8 @@ give_up(HaEngine *engine, HaStoreError error)
 {
 	char text[HA_EVENT_TEXT_SIZE];
 
-	snprintf(text, sizeof(text), "the state can not be saved: %s (%s)", ha_store_text(error), strerror(errno));
+	snprintf(text, sizeof(text), "could not save the member state: %s%s%s", ha_store_text(error),
+			 error == HA_STORE_FAILED ? ": " : "", error == HA_STORE_FAILED ? strerror(errno) : "");
 	if (engine->world.close_lease != NULL)
 		engine->world.close_lease(engine->world.self);
 	engine->world.fatal(engine->world.self, text);
@@ -54,7 +55,7 @@ send_messages(HaEngine *engine)
 			ha_put_message(writer, &send->message);
 			if (writer->bad && engine->world.log != NULL)
 				engine->world.log(engine->world.self, HA_SEVERITY_WARNING,
-								  "a message was not sent: it breaks its own rules");
+								  "internal error: an invalid message to another member was not sent");
 			(void) ha_peers_end(engine->peers);
 		}
 	}
@@ -192,7 +193,7 @@ seal_config(HaEngine *engine)
 	if (config->leader != engine->node.hard.id || ha_version_compare(config->version, engine->sealed) == 0)
 		return;
 	if (!ha_seal_make(&engine->keyring.key, config))
-		engine->world.fatal(engine->world.self, "no HMAC is to be had");
+		engine->world.fatal(engine->world.self, "could not compute an HMAC");
 	engine->sealed = config->version;
 }
 

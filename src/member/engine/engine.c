@@ -65,7 +65,9 @@ open_peers(HaEngine *engine, const HaEngineOptions *options, char *error, size_t
 	{
 		if (self == NULL)
 		{
-			snprintf(error, error_size, "the configuration has no address for this member, and no other was given");
+			snprintf(error, error_size,
+					 "the cluster configuration has no address for this member, and no listen "
+					 "address was specified");
 			return false;
 		}
 		memcpy(peers.listen_host, self->peer_host, sizeof(peers.listen_host));
@@ -89,7 +91,7 @@ ha_engine_open(const HaEngineOptions *options, const HaWorld *world, char *error
 	assert(world->fatal != NULL);
 	if (engine == NULL || !ha_mac_random(&seed, sizeof(seed)))
 	{
-		snprintf(error, error_size, "out of memory, or no random numbers");
+		snprintf(error, error_size, "out of memory, or could not generate random numbers");
 		free(engine);
 		return NULL;
 	}

@@ -104,7 +104,7 @@ ha_relay_link_look_due(HaEngine *engine)
 	{
 		link->usable = false;
 		snprintf(link->problem, sizeof(link->problem),
-				 "the process pg_haops relay does not answer; see the server log");
+				 "the pg_haops relay process does not answer; see the server log");
 	}
 	if (!link->usable || ha_version_compare(link->version, node->hard.config.version) != 0 ||
 		may_be_written(node, now_us))
