@@ -27,7 +27,7 @@ static const char *const own[] = {"base",			"pg_commit_ts",	   "pg_dynshmem",	 "
 static bool
 failed(const char *from, const char *to, HaFault *fault)
 {
-	return ha_fault(fault, NULL, "\"%s\" can't be moved to \"%s\": %s", from, to, strerror(errno));
+	return ha_fault(fault, NULL, "could not move \"%s\" to \"%s\": %s", from, to, strerror(errno));
 }
 
 /* Moves what is there; a file of the same name gives way. */
@@ -137,7 +137,7 @@ supply(const char *whole, const char *data, const char *name, HaFault *fault)
 
 	return (ha_files_path(from, whole, name) && ha_files_path(to, data, name) &&
 			(ha_files_exists(to) || ha_files_copy(from, to))) ||
-		ha_fault(fault, NULL, "\"%s\" can't be copied to \"%s\": %s", name, data, strerror(errno));
+		ha_fault(fault, NULL, "could not copy \"%s\" to \"%s\": %s", name, data, strerror(errno));
 }
 
 /* What an earlier exchange has left in `work` would be in the way of its namesake. */
@@ -194,8 +194,12 @@ ha_aside_possible(const char *data, HaFault *fault)
 	for (int i = -1; i < 0 || own[i] != NULL; i++)
 	{
 		if (ha_files_path(path, data, i < 0 ? "global" : own[i]) && ha_files_is_apart(path))
-			return ha_fault(fault, "stop the server, and put an ordinary directory with the same files in its place",
-							"\"%s\" is a link or a file system of its own, and can't be moved", path);
+			return ha_fault(fault,
+							"stop the server, and replace the link or mount point with an ordinary "
+							"directory that has the same files",
+							"cannot move \"%s\" for a rewind or clone, because it is a symbolic link or a mount "
+							"point",
+							path);
 	}
 	return true;
 }

@@ -62,7 +62,7 @@ read_options(const HaLocal *local, HaEngineOptions *options, HaFault *fault)
 	if (!ha_local_setting_if_known(local, "pg_haops.listen_address", address, fault))
 		return false;
 	return address[0] == '\0' || ha_address_split(address, options->listen_host, &options->listen_port) ||
-		ha_fault(fault, NULL, "pg_haops.listen_address is not an address");
+		ha_fault(fault, NULL, "pg_haops.listen_address is not a valid address");
 }
 
 /* 0 = there is no such file. */

@@ -132,7 +132,9 @@ ha_gap_check_watermark(const HaLocal *local, const HaControl *control, const HaH
 	if (reach.start == 0) /* no error: it has read all files */
 		reach.end = ha_waldump_files_end(&all, control->tli, control->checkpoint);
 	return reach.end >= watermark.lsn ||
-		ha_fault_lasting(fault, NULL, "its WAL ends earlier than it did, so nobody can tell which pages to rewind");
+		ha_fault_lasting(fault, NULL,
+						 "the end of this member's WAL is missing, so the pages to rewind cannot be "
+						 "determined");
 }
 
 /* The header of the record at `lsn` in hexadecimal, with the header of a page if one is in between. */
@@ -172,7 +174,7 @@ ha_gap_check_foreign(const HaLocal *local, const HaControl *control, const HaSta
 	entry = ha_history_at(history, last - last % control->segment_bytes + control->segment_bytes);
 	ha_waldump_name(entry != NULL ? entry->tli : control->tli, last, control->segment_bytes, name + strlen(name));
 	if (!read_header(local->data, name, control->segment_bytes, last, own))
-		return ha_fault(fault, NULL, "\"%s/%s\" can't be read: %s", local->data, name, strerror(errno));
+		return ha_fault(fault, NULL, "could not read file \"%s/%s\": %s", local->data, name, strerror(errno));
 	if (!ha_pgconn_value(target_of(ha_config_member(&leader->config, leader->id), key),
 						 HA_SQL("SELECT encode(pg_read_binary_file($1, $2, $3, true), 'hex')", name,
 								ha_pgconn_number((int64_t) (last % control->segment_bytes)).text,
@@ -180,9 +182,9 @@ ha_gap_check_foreign(const HaLocal *local, const HaControl *control, const HaSta
 						 theirs, sizeof(theirs), fault))
 		return false;
 	return strcmp(own, theirs) == 0 || (theirs[0] == '\0' && last < leader->pg.flush_lsn) ||
-		ha_fault(fault, "join with an empty directory to copy the leader",
-				 "\"%s\" has run as a server of its own: its WAL at " HA_LSN_FORMAT " is not the leader's", local->data,
-				 HA_LSN_ARGS(last));
+		ha_fault(fault, "run pg_haops join with an empty directory to copy the leader",
+				 "\"%s\" has run as an independent primary: its WAL at " HA_LSN_FORMAT " differs from the leader's",
+				 local->data, HA_LSN_ARGS(last));
 }
 
 bool
@@ -202,7 +204,7 @@ ha_gap_cut(const char *directory, uint32_t segment_bytes, HaTli tli, const HaHis
 		errno == ENOENT :
 		ftruncate(fd, (off_t) (end % segment_bytes)) == 0 && ftruncate(fd, segment_bytes) == 0 && fsync(fd) == 0;
 	if (!ok)
-		ha_fault(fault, NULL, "\"%s\" can't be cut at the fork: %s", name, strerror(errno));
+		ha_fault(fault, NULL, "could not truncate \"%s\" at the point of divergence: %s", name, strerror(errno));
 	if (fd >= 0)
 		close(fd);
 	return ok;

@@ -113,13 +113,13 @@ ha_lost_keep(HaLost *lost, const char *data, HaFault *fault)
 	if ((copying.bytes > KEEP_BYTES_MAX && !lost->needed) || copying.bytes + SPARE_BYTES > ha_files_space(lost->state))
 		return !lost->needed ||
 			ha_fault(fault, NULL,
-					 "no room to keep its discarded commits: %llu MB must be free; "
-					 "a rejoin or clone by hand would lose them",
+					 "not enough disk space to save the discarded commits: %llu MB must be free; a manual rejoin "
+					 "or clone would lose these commits",
 					 (unsigned long long) ((copying.bytes + SPARE_BYTES) >> 20));
 	if (!ha_files_remove_tree(to) || !ha_files_make_directory(to, 0700) || !for_each(lost, from, copy_one, &copying) ||
 		(lost->commits == 0 && !ha_files_write_line(to, NO_COMMITS, "")) || !ha_files_sync_directory(to) ||
 		!ha_files_sync_directory(folder))
-		return ha_fault(fault, NULL, "the diverged WAL can't be kept in \"%s\": %s", to, strerror(errno));
+		return ha_fault(fault, NULL, "could not save the diverged WAL in \"%s\": %s", to, strerror(errno));
 	memcpy(lost->name, name, sizeof(name));
 	return true;
 }
@@ -146,7 +146,7 @@ put_back(const char *state, const char *name, const char *directory, const HaLos
 		ha_files_path(to, directory, "pg_wal") &&
 		for_each(missing, from, missing != NULL ? copy_missing : copy_one, &copying) && ha_files_sync_directory(to))
 		return true;
-	return ha_fault(fault, NULL, "the WAL that was kept in \"%s\" can't be put back: %s", from, strerror(errno));
+	return ha_fault(fault, NULL, "could not restore the WAL saved in \"%s\": %s", from, strerror(errno));
 }
 
 bool

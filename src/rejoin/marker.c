@@ -80,8 +80,8 @@ ha_marker_read(const char *state, HaMarker *marker, bool *there, HaFault *fault)
 	*there = true;
 	free(text);
 	return ok ||
-		ha_fault(fault, "clone this member again with pg_haops rejoin --clone", "the marker \"%s\" can't be read",
-				 path);
+		ha_fault(fault, "clone this member again with pg_haops rejoin --clone",
+				 "rejoin progress file \"%s\" is unreadable or invalid", path);
 }
 
 bool
@@ -93,7 +93,7 @@ ha_marker_write(const char *state, const HaMarker *marker, HaFault *fault)
 	ha_marker_text(marker, text, sizeof(text));
 	if (ha_files_path(path, state, HA_MARKER_FILE) && ha_files_write(path, text, strlen(text), 0600))
 		return true;
-	return ha_fault(fault, NULL, "the marker \"%s\" can't be written: %s", path, strerror(errno));
+	return ha_fault(fault, NULL, "could not write rejoin progress file \"%s\": %s", path, strerror(errno));
 }
 
 bool
@@ -104,5 +104,5 @@ ha_marker_remove(const char *state, HaFault *fault)
 	if (ha_files_path(path, state, HA_MARKER_FILE) && (unlink(path) == 0 || errno == ENOENT) &&
 		ha_files_sync_directory(state))
 		return true;
-	return ha_fault(fault, NULL, "the marker \"%s\" can't be removed: %s", path, strerror(errno));
+	return ha_fault(fault, NULL, "could not remove rejoin progress file \"%s\": %s", path, strerror(errno));
 }

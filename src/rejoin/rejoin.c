@@ -40,8 +40,8 @@ open_member(HaRejoin *r)
 	if (error != HA_STORE_OK)
 		return ha_local_store_fault(r->local, error, r->fault);
 	if (ha_pgdata_in_use(r->local->data, &pid))
-		return ha_fault(r->fault, "stop it first", "process %d of PostgreSQL still works in \"%s\"", (int) pid,
-						r->local->data);
+		return ha_fault(r->fault, "stop the server first", "PostgreSQL process %d is still running in \"%s\"",
+						(int) pid, r->local->data);
 	if (!ha_local_read_key(r->local->key_file, &r->contact.key, r->fault))
 		return false;
 	ha_resolver_keep_in(r->local->state);
@@ -89,7 +89,7 @@ go_on(HaRejoin *r)
 		return ha_rejoin_clone(r);
 	if (r->marker.phase == HA_MARKER_ALTERED)
 		return ha_rejoin_rewind(r);
-	ha_rejoin_tell(r, "a rewind was cut off: it begins again, against %s in term %llu", ha_rejoin_leader(r)->name,
+	ha_rejoin_tell(r, "restarting an interrupted rewind against %s, the leader of term %llu", ha_rejoin_leader(r)->name,
 				   (unsigned long long) r->leader.term);
 	return ha_rejoin_rewind_on(r);
 }
@@ -109,12 +109,11 @@ decide(HaRejoin *r)
 		return lineage;
 	if (ha_pgdata_control(r->local->programs, r->local->data, &r->control, r->fault))
 		lineage = ha_rejoin_compare(&hard->history, &r->control, &r->leader.config.history);
-	ha_rejoin_tell(r, "%s leads in term %llu%s: to be %s", ha_rejoin_leader(r)->name,
-				   (unsigned long long) r->leader.term,
-				   r->order->anew ? "" : " now, and it was decided for another one",
-				   lineage == HA_LINEAGE_STREAM		? "followed as it is" :
-					   lineage == HA_LINEAGE_REWIND ? "rewound" :
-													  "cloned");
+	ha_rejoin_tell(r, "%s is the leader of term %llu%s: this member %s", ha_rejoin_leader(r)->name,
+				   (unsigned long long) r->leader.term, r->order->anew ? "" : " (WAL histories compared again)",
+				   lineage == HA_LINEAGE_STREAM		? "can follow without a rewind" :
+					   lineage == HA_LINEAGE_REWIND ? "needs a rewind" :
+													  "needs a clone");
 	return lineage;
 }
 

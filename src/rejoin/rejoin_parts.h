@@ -34,7 +34,8 @@ typedef struct HaRejoin
 
 extern void ha_rejoin_tell(const HaRejoin *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-#define HA_REJOIN_NOTHING_COMMON "its WAL and the leader's have no common history, or one timeline number for two"
+#define HA_REJOIN_NOTHING_COMMON \
+	"this member and the leader have no common WAL history, or use the same timeline number for different WAL"
 
 /* Finds another member that leads and has a checkpoint on its timeline (S45). */
 extern bool ha_rejoin_await_leader(HaRejoin *r);

@@ -55,7 +55,8 @@ put_back(HaRejoin *r)
 	if (!ha_files_path(from, r->local->data, "global/pg_control") || !ha_files_path(to, r->work, "global/pg_control") ||
 		!ha_files_remove(r->work, "global/pg_control") || !ha_files_copy(from, to) ||
 		!ha_files_remove(r->work, "backup_label"))
-		return ha_fault(r->fault, NULL, "\"%s\" can't be put back: %s", to, strerror(errno));
+		return ha_fault(r->fault, NULL, "could not restore \"%s\" to its state before the rewind: %s", to,
+						strerror(errno));
 	/* What that try has cut off a file is not this member's any more, whatever the next one puts there. */
 	return ha_lost_restore(r->local->state, r->marker.lost, r->work, r->fault) &&
 		ha_lengths_restore(r->local->state, r->work, r->fault) && ha_lengths_keep(r->local->state, r->work, r->fault);
@@ -100,7 +101,8 @@ copies_no_database(HaRejoin *r, const char *directory, const HaHistory *history,
 	return ha_waldump_follow(&dump, history, from, until, "--rmgr=Database", r->fault) &&
 		(!found ||
 		 ha_fault_lasting(r->fault, NULL,
-						  "a database was moved or copied file by file, which can't be replayed after a rewind"));
+						  "a rewind is unsafe after ALTER DATABASE SET TABLESPACE or CREATE DATABASE with STRATEGY "
+						  "file_copy"));
 }
 
 static bool
@@ -164,7 +166,8 @@ prepare_again(HaRejoin *r, const HaRewind *rewind)
 
 	if (touched && r->marker.lost[0] == '\0')
 		return ha_fault_lasting(r->fault, NULL,
-								"a rewind was cut off, and there was no room for the WAL that a second one needs");
+								"an interrupted rewind cannot be repeated, because there was no disk space to save "
+								"the WAL that it needs");
 	if ((touched && !put_back(r)) || !ha_pgdata_control(r->local->programs, r->local->data, &r->control, r->fault))
 		return false;
 	if (ha_rejoin_compare(&r->store.hard.history, &r->control, &r->leader.config.history) == HA_LINEAGE_CLONE)
@@ -174,7 +177,8 @@ prepare_again(HaRejoin *r, const HaRewind *rewind)
 	if (!divergence.needed || divergence.checkpoint > r->control.checkpoint ||
 		(touched && divergence.checkpoint > r->marker.checkpoint))
 		return ha_fault_lasting(r->fault, NULL,
-								"a rewind was cut off, and %s has WAL of this member that its source did not have",
+								"an interrupted rewind cannot be repeated against %s, which has more of this "
+								"member's WAL than the previous source had",
 								rewind->leader->name);
 	r->marker.checkpoint = divergence.checkpoint;
 	return would_repair(r, r->work, &divergence);
@@ -185,7 +189,7 @@ static bool
 ask_source(HaRejoin *r, HaLsn *flush_lsn)
 {
 	if (!ha_rejoin_leader_stays(r))
-		return ha_fault(r->fault, NULL, "the leader changed before the rewind");
+		return ha_fault(r->fault, NULL, "the leader changed or became unreachable before the rewind");
 	*flush_lsn = r->leader.pg.flush_lsn;
 	return true;
 }
@@ -251,7 +255,8 @@ empty_new_files(HaRejoin *r, const HaDivergence *d, HaLsn until)
 	const HaWaldump dump = {r->local->programs, r->work, r->control.segment_bytes, hear_made, &made};
 
 	return ha_waldump_follow(&dump, &r->leader.config.history, d->fork, until, "--rmgr=Storage", r->fault) &&
-		(made.error == 0 || ha_fault(r->fault, NULL, "a file can't be emptied: %s", strerror(made.error)));
+		(made.error == 0 ||
+		 ha_fault(r->fault, NULL, "could not truncate a relation file after the rewind: %s", strerror(made.error)));
 }
 
 /* S84, S91. Crash recovery and pg_rewind may remove the stamps. */
@@ -361,12 +366,15 @@ rewindable(HaRejoin *r)
 		return false;
 	if (!r->control.checksums && !r->control.wal_log_hints)
 		return ha_fault_lasting(r->fault, NULL,
-								"pg_rewind needs data checksums or wal_log_hints, and this directory has neither");
+								"pg_rewind requires data checksums or wal_log_hints, but both are off in this data "
+								"directory");
 	if (!ha_aside_possible(r->local->data, r->fault) || !ha_places_are_own(r->local->data, r->fault) ||
 		!has_volumes(r, r->local->data))
 		return false;
 	if (ha_files_path(label, r->local->data, "backup_label") && ha_files_exists(label))
-		return ha_fault_lasting(r->fault, NULL, "the directory is an unfinished copy");
+		return ha_fault_lasting(r->fault, NULL,
+								"the data directory is a base backup whose recovery has not finished (backup_label "
+								"exists)");
 	if (!ha_gap_check_watermark(r->local, &r->control, &r->store.hard, r->fault))
 		return false;
 	r->halted = r->control.state == HA_CONTROL_FOLLOWING;
@@ -375,10 +383,10 @@ rewindable(HaRejoin *r)
 		 !ha_pgdata_control(r->local->programs, r->local->data, &r->control, r->fault)))
 		return false;
 	if (r->control.state == HA_CONTROL_OTHER)
-		ha_rejoin_tell(r, "the server was not shut down: crash recovery first");
+		ha_rejoin_tell(r, "the server was not shut down cleanly; running crash recovery first");
 	else if (r->control.min_recovery_tli > r->control.tli)
 		/* To pg_rewind, which looks at the last checkpoint, it is still on the timeline before (E9b). */
-		ha_rejoin_tell(r, "no checkpoint was completed on timeline %u: crash recovery first",
+		ha_rejoin_tell(r, "no checkpoint was completed on timeline %u; running crash recovery first",
 					   r->control.min_recovery_tli);
 	else
 		return true;
@@ -394,7 +402,7 @@ complete_pages(HaRejoin *r, const HaDivergence *divergence)
 {
 	if (r->control.checkpoint >= divergence->checkpoint)
 		return true;
-	ha_rejoin_tell(r, "its last restartpoint is before the last common checkpoint: crash recovery first");
+	ha_rejoin_tell(r, "the last restartpoint is older than the last common checkpoint; running crash recovery first");
 	return recover(r);
 }
 
@@ -426,7 +434,7 @@ decide_anew(HaRejoin *r)
 	ha_files_remove(r->local->state, HA_LOCAL_REJOINED);
 	r->again = !r->marked && !ha_process_interrupted();
 	ha_fault(r->fault, NULL,
-			 ha_process_interrupted() ? "it was told to stop" : "%s does not lead in term %llu any more",
+			 ha_process_interrupted() ? "interrupted" : "%s is unreachable, or is no longer the leader of term %llu",
 			 ha_rejoin_leader(r)->name, (unsigned long long) r->leader.term);
 	return HA_REJOIN_START;
 }
@@ -437,27 +445,28 @@ begin_rewind(HaRejoin *r)
 	const HaRewind rewind = rewind_of(r);
 	HaDivergence divergence;
 
-	ha_rejoin_tell(r, "rewinding to %s, which leads in term %llu", rewind.leader->name,
+	ha_rejoin_tell(r, "rewinding to %s, the leader of term %llu", rewind.leader->name,
 				   (unsigned long long) r->leader.term);
 	if (!rewindable(r))
 		return ha_rejoin_clone_or_hold(r);
 	if (r->control.system_id != r->leader.system_id)
 	{
-		ha_fault_lasting(r->fault, NULL, "the leader is of another PostgreSQL system");
+		ha_fault_lasting(r->fault, NULL, "the leader has a different database system identifier");
 		return ha_rejoin_clone_or_hold(r);
 	}
 	if (!check_rewind(r, &rewind, r->local->data, &divergence))
 		return source_stays(r) ? ha_rejoin_clone_or_hold(r) : decide_anew(r);
 	if (r->halted && !r->marked && !divergence.needed)
 	{
-		ha_rejoin_tell(r, "its pages hold nothing yet that has to be rewound: it replays its WAL first");
+		ha_rejoin_tell(r, "no diverged WAL has been replayed yet; starting the server to replay its WAL first");
 		return HA_REJOIN_START;
 	}
 	if (divergence.same_timeline || !divergence.needed)
 	{
 		/* The histories say otherwise, and they know whose WAL it is. */
 		ha_fault_lasting(r->fault, NULL,
-						 "pg_rewind finds nothing to rewind on timeline %u, but this WAL is not the leader's",
+						 "pg_rewind found nothing to rewind on timeline %u, but this member's WAL differs from the "
+						 "leader's",
 						 ha_pgdata_control_tli(&r->control));
 		return ha_rejoin_clone_or_hold(r);
 	}

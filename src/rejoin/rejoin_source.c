@@ -61,7 +61,8 @@ await_until(HaRejoin *r, HaUs until_us)
 		/* A copy of it would take the place of commits that a later leader has acknowledged. */
 		if (r->leader.term < r->store.hard.config.version.term)
 			return ha_fault(r->fault, NULL,
-							"member %u led in an earlier term, and does not know yet that it was replaced",
+							"member %u was the leader of an earlier term, and has not yet learned that it was "
+							"replaced",
 							(unsigned) r->leader.id);
 		if (r->leader.config.checkpoint_term == r->leader.term && r->leader.id != r->store.hard.id &&
 			ha_rejoin_leader(r) != NULL)
@@ -70,7 +71,7 @@ await_until(HaRejoin *r, HaUs until_us)
 			return true;
 		}
 		if (left_us <= 0 || !ha_process_pause(ASK_AGAIN_US))
-			return ha_fault(r->fault, NULL, "member %u leads, but has not completed its first checkpoint",
+			return ha_fault(r->fault, NULL, "member %u is the leader, but has not completed its first checkpoint",
 							(unsigned) r->leader.id);
 	}
 }

@@ -63,7 +63,8 @@ ha_rejoin_mark(HaRejoin *r, HaMarkerMethod method, HaMarkerPhase phase)
 	/* The WAL may end earlier from now on. A deputy needs the watermark until the history is the leader's. */
 	if (phase != HA_MARKER_ALTERED && !ha_watermark_beyond(r->local->state, &r->store.hard.history) &&
 		!ha_watermark_remove(r->local->state))
-		return ha_fault(r->fault, NULL, "the watermark can't be removed: %s", strerror(errno));
+		return ha_fault(r->fault, NULL, "could not remove file \"watermark\" in the state directory: %s",
+						strerror(errno));
 	if (!ha_marker_write(r->local->state, &r->marker, r->fault))
 		return false;
 	r->marked = true;
@@ -162,7 +163,8 @@ keep_lost_before_clone(HaRejoin *r, HaLost *lost)
 	if ((!described || lost->commits < 0) && !r->order->commanded)
 		return ha_fault_lasting(
 			r->fault, NULL,
-			"it may have commits that the leader lacks, and no longer has their WAL: save them before you clone it");
+			"this member may have commits that the leader lacks, and their WAL is missing; save that data before "
+			"you clone the member");
 	lost->needed = true;
 	if (lost->commits == 0 || ha_lost_keep(lost, r->local->data, &fault))
 		return true;
@@ -192,7 +194,8 @@ clear_copy(const HaRejoin *r, HaFault *fault)
 	return ha_places_clear(r->local->data, fault) && ha_places_clear(r->work, fault) &&
 		ha_places_clear(r->clone, fault) &&
 		(ha_files_remove_tree(r->clone) ||
-		 ha_fault(fault, "remove it", "\"%s\" can't be removed: %s", r->clone, strerror(errno)));
+		 ha_fault(fault, "remove the directory manually", "could not remove directory \"%s\": %s", r->clone,
+				  strerror(errno)));
 }
 
 /* The marker goes last: what is left would be in the way of the next rewind, and fill the disk until then. */
@@ -202,9 +205,11 @@ ha_rejoin_clear(HaRejoin *r)
 	if (!clear_copy(r, r->fault))
 		return false;
 	if (!ha_files_remove_tree(r->common_wal))
-		return ha_fault(r->fault, "remove it", "\"%s\" can't be removed: %s", r->common_wal, strerror(errno));
+		return ha_fault(r->fault, "remove the directory manually", "could not remove directory \"%s\": %s",
+						r->common_wal, strerror(errno));
 	if (!ha_files_remove_tree(r->work))
-		return ha_fault(r->fault, "remove it", "\"%s\" can't be removed: %s", r->work, strerror(errno));
+		return ha_fault(r->fault, "remove the directory manually", "could not remove directory \"%s\": %s", r->work,
+						strerror(errno));
 	r->marked = r->marked && !ha_marker_remove(r->local->state, r->fault);
 	return !r->marked;
 }
@@ -220,7 +225,7 @@ ha_rejoin_come_in(HaRejoin *r)
 		return HA_REJOIN_FAILED;
 	if (!ha_files_path(standby, r->local->data, HA_PGDATA_SIGNAL_STANDBY) || !ha_files_write(standby, "", 0, 0600))
 	{
-		ha_fault(r->fault, NULL, "\"%s\" can't be written: %s", standby, strerror(errno));
+		ha_fault(r->fault, NULL, "could not write file \"%s\": %s", standby, strerror(errno));
 		return HA_REJOIN_FAILED;
 	}
 	ha_files_remove(r->local->state, HA_LOCAL_NEEDS_CLONE);
@@ -229,8 +234,8 @@ ha_rejoin_come_in(HaRejoin *r)
 		return HA_REJOIN_FAILED;
 	ha_files_remove(r->local->state, HA_LENGTHS_FILE);
 	ha_lost_prune(r->local->state, r->marker.lost, r->control.segment_bytes);
-	ha_rejoin_tell(r, "the data directory is a standby's of member %u, term %llu", (unsigned) r->marker.leader,
-				   (unsigned long long) r->marker.term);
+	ha_rejoin_tell(r, "the data directory is ready to start as a standby of member %u, term %llu",
+				   (unsigned) r->marker.leader, (unsigned long long) r->marker.term);
 	return HA_REJOIN_START;
 }
 
@@ -270,7 +275,8 @@ clone_copy(HaRejoin *r)
 	bool ok;
 
 	if (self == NULL || !ha_uuid_equal(&self->incarnation, &r->store.hard.incarnation))
-		return ha_fault(r->fault, "join it again with pg_haops join", "this member is not in the cluster any more");
+		return ha_fault(r->fault, "add this member again with pg_haops join",
+						"this member is no longer in the cluster");
 	if (!ha_aside_possible(r->local->data, r->fault) || !ha_places_end_isolation(r->work, r->fault) ||
 		!clear_copy(r, r->fault))
 		return false;
@@ -281,7 +287,7 @@ clone_copy(HaRejoin *r)
 	if (!ok)
 		return false;
 	return control.system_id == r->store.hard.system_id ||
-		ha_fault(r->fault, NULL, "what was copied is of another PostgreSQL system");
+		ha_fault(r->fault, NULL, "the copy has a different database system identifier than this member");
 }
 
 static unsigned
@@ -349,7 +355,7 @@ ha_rejoin_clone(HaRejoin *r)
 
 	if (!r->order->commanded && !ha_rejoin_has_auto_clones_left(r->local->state))
 	{
-		ha_fault(r->fault, NULL, "earlier automatic clones have failed, or have not helped");
+		ha_fault(r->fault, NULL, "earlier automatic clones failed, or did not solve the problem");
 		return hold(r);
 	}
 	if (!keep_lost_before_clone(r, &lost))

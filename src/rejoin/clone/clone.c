@@ -78,9 +78,9 @@ ha_room_take(HaRoom *room, const char *place, uint64_t bytes, HaFault *fault)
 	room->bytes[i] += bytes;
 	return ha_room_has(path, room->bytes[i]) ||
 		ha_fault(fault,
-				 "free disk space; a member without room for a second copy must leave, and join with empty "
-				 "directories",
-				 "the copy needs %llu MB, and there are only %llu MB for \"%s\"",
+				 "free disk space; if there is no room for a second copy of a member's data, remove the member "
+				 "with pg_haops leave, then run pg_haops join with empty directories",
+				 "not enough disk space: the copy needs %llu MB, but only %llu MB are free for \"%s\"",
 				 (unsigned long long) (room->bytes[i] >> 20), (unsigned long long) (ha_files_space(path) >> 20), place);
 }
 
@@ -101,7 +101,7 @@ explain(const HaMember *leader, HaFault *fault)
 {
 	if (!ha_process_interrupted())
 		ha_login_hint(fault, leader->sql_port);
-	ha_fault_prefix(fault, "the PostgreSQL of %s at %s: ", leader->name, leader->sql_host);
+	ha_fault_prefix(fault, "PostgreSQL on %s at %s: ", leader->name, leader->sql_host);
 }
 
 static HaPgTarget
@@ -125,8 +125,8 @@ check_version(const HaClone *clone, HaFault *fault)
 		return false;
 	version = strtol(text, NULL, 10) / 10000;
 	return version == clone->major ||
-		ha_fault(fault, "name the programs of the right version with --programs",
-				 "the leader runs PostgreSQL %ld, the programs here are of %d", version, clone->major);
+		ha_fault(fault, "specify the directory of the matching PostgreSQL programs with --programs",
+				 "the leader runs PostgreSQL %ld, but the local programs are version %d", version, clone->major);
 }
 
 /* Where the tablespace would be put: by the mapping, or where it is on the leader. */
@@ -172,7 +172,7 @@ ha_clone_list_tablespaces(HaClone *clone, HaFault *fault)
 		(result = query_tablespaces(clone, false, &ignored)) != NULL)
 		memset(fault, 0, sizeof(*fault));
 	if (PQntuples(result) > HA_CLONE_TABLESPACES_MAX)
-		return ha_fault(fault, NULL, "more than %d tablespaces can't be copied", HA_CLONE_TABLESPACES_MAX);
+		return ha_fault(fault, NULL, "cannot copy more than %d tablespaces", HA_CLONE_TABLESPACES_MAX);
 	for (int row = 0; row < PQntuples(result); row++)
 	{
 		HaCloneTablespace *tablespace = &clone->tablespace[clone->tablespace_count++];
@@ -193,8 +193,8 @@ check_tablespace(const HaClone *clone, const HaCloneTablespace *tablespace, HaRo
 	if (place != NULL && !ha_private_may_claim(place, fault))
 		return false;
 	if (place != NULL && !ha_files_is_empty(place))
-		return ha_fault(fault, "put it elsewhere with --tablespace-mapping OLD=NEW",
-						"a tablespace of the leader would come to \"%s\", which is not empty", place);
+		return ha_fault(fault, "choose another location with --tablespace-mapping OLD=NEW",
+						"cannot copy a tablespace of the leader to \"%s\": the directory is not empty", place);
 	return ha_room_take(room, place != NULL ? place : clone->target, tablespace->bytes, fault);
 }
 
@@ -224,7 +224,8 @@ ha_clone_check(const HaClone *clone, HaFault *fault)
 		(ask_bytes(clone, logs_inside) == 0 || ha_room_take(&room, clone->target, ask_bytes(clone, logs), fault));
 
 	if (ok && clone->wal != NULL && !ha_files_is_empty(wal))
-		return ha_fault(fault, "name a new directory in it", "\"%s\" is to hold the WAL, and is not empty", wal);
+		return ha_fault(fault, "specify an empty directory or a new subdirectory", "WAL directory \"%s\" is not empty",
+						wal);
 	for (int i = 0; ok && i < clone->tablespace_count; i++)
 		ok = check_tablespace(clone, &clone->tablespace[i], &room, fault);
 	return ok;
@@ -257,8 +258,10 @@ ha_clone_await_slot(const HaClone *clone, HaUs limit_us, HaFault *fault)
 		if (strcmp(text, "1") == 0)
 			return true;
 	} while (ha_clock_now().mono_us < until_us && ha_process_pause(100 * HA_US_PER_MS));
-	return ha_fault(fault, "pg_haops status may say why; the copy needs a free slot in max_replication_slots",
-					"the leader %s has not made the slot %s", clone->leader->name, slot);
+	return ha_fault(fault,
+					"run pg_haops status, and check that max_replication_slots on the leader leaves a free "
+					"slot",
+					"the leader %s has not created replication slot %s", clone->leader->name, slot);
 }
 
 /* ---- The WAL from before the copy that slots still need ---- */
@@ -278,7 +281,7 @@ fetch_file(const HaClone *clone, const char *name, uint32_t size, HaFault *fault
 
 	return ha_files_exists(path.text) ||
 		ha_member_copy_file(&login, ha_path("pg_wal/%.32s", name).text, size, path.text, fault) ||
-		ha_fault_prefix(fault, "copying WAL from %s: ", clone->leader->name);
+		ha_fault_prefix(fault, "%s: ", ha_path("could not copy WAL from %s", clone->leader->name).text);
 }
 
 /*
@@ -401,7 +404,7 @@ run_basebackup(const HaClone *clone, const char *conninfo, const char *const *en
 		return true;
 	if (end.given_up)
 		return ha_fault(fault, "try again", "%sthe leader changed during the copy",
-						clone->standby != NULL ? "it fell silent, or " : "");
+						clone->standby != NULL ? "the standby stopped responding, or " : "");
 	ha_process_end_text(&end, why, sizeof(why));
 	return ha_fault(fault, NULL, "the copy failed: pg_basebackup %s",
 					strstr(why, "error: ") != NULL ? strstr(why, "error: ") : why);

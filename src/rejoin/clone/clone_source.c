@@ -28,7 +28,7 @@ follows(const HaClone *clone, const HaMember *source, HaStatus *own, HaFault *fa
 {
 	return ha_contact_member(clone->contact, source, own, HA_CONTACT_ONE_US, fault) &&
 		((own->role == HA_ROLE_FOLLOWER && own->joined_term == clone->receiver.joined_term) ||
-		 ha_fault(fault, NULL, "it does not follow %s", clone->leader->name));
+		 ha_fault(fault, NULL, "the standby is not following the leader %s", clone->leader->name));
 }
 
 /* The places of the copy were chosen and checked by the leader's. */
@@ -41,7 +41,8 @@ has_same_places(const HaClone *clone, const HaMember *source, HaFault *fault)
 
 	return ha_pgconn_value(ha_member_target(clone->key, clone->leader), HA_SQL(sql), said[0], sizeof(said[0]), fault) &&
 		ha_pgconn_value(ha_member_target(clone->key, source), HA_SQL(sql), said[1], sizeof(said[1]), fault) &&
-		(strcmp(said[0], said[1]) == 0 || ha_fault(fault, NULL, "its tablespaces lie elsewhere than the leader's"));
+		(strcmp(said[0], said[1]) == 0 ||
+		 ha_fault(fault, NULL, "the standby's tablespace locations differ from the leader's"));
 }
 
 static bool
@@ -65,7 +66,7 @@ catch_up(const HaClone *clone, const HaMember *source, HaLsn *least_lsn, HaFault
 		until_us = own.pg.replay_lsn != replayed ? ha_clock_now().mono_us + STANDSTILL_US : until_us;
 		replayed = own.pg.replay_lsn;
 		if (ha_clock_now().mono_us > until_us || !ha_process_pause(AGAIN_US))
-			return ha_fault(fault, NULL, "its replay stands still");
+			return ha_fault(fault, NULL, "WAL replay on the standby is not advancing");
 	}
 	return ok;
 }
@@ -88,7 +89,7 @@ take_file(const HaClone *clone, const char *name, HaFault *fault)
 	*strrchr(folder.text, '/') = '\0';
 	return (count >= 0 && ha_files_make_directory(folder.text, 0700) &&
 			ha_files_edit(path.text, bytes, (size_t) count)) ||
-		ha_fault(fault, NULL, "\"%s\" can't be written: %s", path.text, strerror(errno));
+		ha_fault(fault, NULL, "could not write file \"%s\": %s", path.text, strerror(errno));
 }
 
 /*
@@ -130,7 +131,8 @@ finish(const HaClone *clone, HaFault *fault)
 
 	return follows(clone, clone->standby, &own, fault) &&
 		ha_pgdata_control(clone->programs, clone->target, &control, fault) &&
-		(control.checkpoint >= clone->least_lsn || ha_fault(fault, NULL, "it begins before the leader's checkpoint")) &&
+		(control.checkpoint >= clone->least_lsn ||
+		 ha_fault(fault, NULL, "the copy starts at a checkpoint that is older than the leader's latest checkpoint")) &&
 		take_files(clone, fault);
 }
 
@@ -157,13 +159,13 @@ ha_clone_source_run(HaClone *clone, HaFault *fault)
 		if ((member->flags & HA_MEMBER_CLONE_FROM) == 0 || member->id == leader.id ||
 			strcmp(member->name, clone->member) == 0)
 			continue;
-		tell(clone, ha_path("%s has the tag clone-from, and is copied in the leader's place", member->name));
+		tell(clone, ha_path("copying from %s instead of the leader, because it has the tag clone-from", member->name));
 		if (follows(clone, member, &own, &why) && has_same_places(clone, member, &why) &&
 			catch_up(clone, member, &clone->least_lsn, &why) && ha_clone_run(clone, &why))
 			return true;
 		if (ha_process_interrupted())
 			return ha_fault(fault, NULL, "interrupted");
-		tell(clone, ha_path("%s can't be copied: %s", member->name, why.text));
+		tell(clone, ha_path("could not copy from %s: %s", member->name, why.text));
 	}
 	clone->standby = NULL;
 	clone->finish = NULL;
@@ -196,9 +198,10 @@ ha_clone_source_came(HaContact *contact, const HaMember *member, HaLsn since_lsn
 	while (!ha_pgconn_value(ha_member_target(&contact->key, member), HA_SQL(sql), said, sizeof(said), fault))
 	{
 		if (ha_clock_now().mono_us > until_us || !ha_process_pause(AGAIN_US))
-			return ha_fault_prefix(fault, "it is not known whether %s was copied: ", member->name);
+			return ha_fault_prefix(fault, "could not determine whether %s was cloned: ", member->name);
 	}
 	return (ha_pgdata_lsn(said, &lsn) && lsn >= since_lsn) ||
-		ha_fault(fault, "fix the cause, and run this again", "%s was NOT copied, and runs with its old data: %s",
-				 member->name, failure_of(contact, member).text);
+		ha_fault(fault, "fix the cause, then run this command again",
+				 "%s was NOT cloned, and is running with its old data: %s", member->name,
+				 failure_of(contact, member).text);
 }

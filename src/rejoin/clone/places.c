@@ -28,7 +28,7 @@ typedef bool (*Act)(const char *link, const char *place, void *self);
 static bool
 failed(const char *path, HaFault *fault)
 {
-	return ha_fault(fault, NULL, "\"%s\" can't be exchanged: %s", path, strerror(errno));
+	return ha_fault(fault, NULL, "could not replace the contents of \"%s\": %s", path, strerror(errno));
 }
 
 /* Without the folder of a copy that has not come in yet. */
@@ -114,7 +114,9 @@ ha_places_are_own(const char *directory, HaFault *fault)
 
 	return for_each(directory, find_shared, shared, fault) &&
 		(shared[0] == '\0' ||
-		 ha_fault(fault, NULL, "another version of PostgreSQL has data in \"%s\", which would be lost: move it away",
+		 ha_fault(fault, NULL,
+				  "\"%s\" contains data of another PostgreSQL version, which would be lost; move that "
+				  "data elsewhere",
 				  shared));
 }
 
@@ -135,8 +137,10 @@ ha_places_are_there(const char *directory, HaFault *fault)
 
 	return for_each(directory, find_blank, blank, fault) &&
 		(blank[0] == '\0' ||
-		 ha_fault(fault, "mount its volume; if that is lost for good, run pg_haops rejoin --clone",
-				  "the tablespace in \"%s\" is not there", blank));
+		 ha_fault(fault,
+				  "mount the tablespace's volume; if the volume is permanently lost, run pg_haops rejoin "
+				  "--clone",
+				  "the tablespace in \"%s\" is missing", blank));
 }
 
 static bool
@@ -268,10 +272,14 @@ map_tablespace(const char *data, const char *work, HaClone *clone, const HaClone
 	append_escaped(text, sizeof(text), new);
 	for (int i = 0; i < clone->mapping_count; i++)
 		mapping.own = mapping.own && strcmp(strrchr(clone->mapping[i], '='), text + equals) != 0;
-	snprintf(hint, sizeof(hint), "empty it, or choose another location with a link pg_tblspc/%u in the data directory",
+	snprintf(hint, sizeof(hint),
+			 "empty that directory, or choose another location by creating the link pg_tblspc/%u in "
+			 "the data directory",
 			 tablespace->oid);
 	if (!mapping.own && count_versions(mapping.place) > 0)
-		return ha_fault(fault, hint, "a tablespace of the leader would come to \"%s\", which holds another one",
+		return ha_fault(fault, hint,
+						"cannot copy a tablespace of the leader to \"%s\": the directory contains another "
+						"tablespace",
 						mapping.place);
 
 	if (!ha_private_claim_if_there(mapping.place, fault))

@@ -29,7 +29,8 @@
 static bool
 cant_write(const char *folder, HaFault *fault)
 {
-	return ha_fault(fault, "set TMPDIR", "\"%s\" can't be written: %s", folder, strerror(errno));
+	return ha_fault(fault, "set TMPDIR to a writable directory", "could not write to directory \"%s\": %s", folder,
+					strerror(errno));
 }
 
 static bool
@@ -89,7 +90,7 @@ has_files(const HaLocal *trial, HaFault *fault)
 		if (!ha_local_setting_if_known(trial, names[i], path, fault))
 			return false;
 		if (path[0] == '/' && !(i == 0 ? ha_files_can_fill(path) : access(path, R_OK) == 0))
-			return ha_fault(fault, HINT, "the leader's %s \"%s\" can't be %s here: %s", names[i], path,
+			return ha_fault(fault, HINT, "the leader's %s \"%s\" cannot be %s on this machine: %s", names[i], path,
 							i == 0 ? "written" : "read", strerror(errno));
 	}
 	return true;
@@ -111,7 +112,8 @@ ha_suitable_settings(const HaClone *clone, const HaSettingsWishes *wishes, HaFau
 			return cant_write("/tmp", fault);
 	}
 	ok = write_control(clone, trial.config, fault) && write_settings(clone, wishes, trial.config, fault) &&
-		ha_settings_try_start(&trial, "with the leader's settings the server would not start here", HINT, fault) &&
+		ha_settings_try_start(&trial, "the server would not start on this machine with the leader's settings", HINT,
+							  fault) &&
 		has_files(&trial, fault);
 	(void) ha_files_remove_tree(trial.config);
 	return ha_process_interrupted() ? ha_fault(fault, NULL, "interrupted") : ok;
@@ -128,8 +130,8 @@ ha_suitable_locales(const HaClone *clone, HaFault *fault)
 		const char *name = ha_pgconn_text(locales, row, 0);
 
 		ok = setlocale(LC_COLLATE, name) != NULL || /* as a login does */
-			ha_fault(fault, "install it; on Debian: dpkg-reconfigure locales",
-					 "this machine lacks the locale %s, so nobody could use the database %s here", name,
+			ha_fault(fault, "install the locale; on Debian, run dpkg-reconfigure locales",
+					 "locale %s is not installed on this machine, so database %s would be unusable here", name,
 					 ha_pgconn_text(locales, row, 1));
 		(void) setlocale(LC_COLLATE, "C");
 	}

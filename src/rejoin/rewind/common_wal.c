@@ -70,7 +70,7 @@ ha_common_wal_restore(const HaCommonWal *wal, HaFault *fault)
 			 (link(from, to) == 0 || errno == EEXIST));
 	}
 	ok = (ok && ha_files_sync_directory(pg_wal) && ha_files_remove_tree(wal->aside)) ||
-		ha_fault(fault, NULL, "the WAL in \"%s\" can't be put back: %s", wal->aside, strerror(errno));
+		ha_fault(fault, NULL, "could not restore the WAL saved in \"%s\": %s", wal->aside, strerror(errno));
 	if (dir != NULL)
 		closedir(dir);
 	return ok;

@@ -37,7 +37,7 @@ lay_out(const char *arrivals, const HaControl *control, HaLsn from, char first[H
 	return (ha_files_remove_tree(arrivals) && ha_files_make_directory(arrivals, 0700) &&
 			ha_files_path(path, arrivals, first) && ha_files_write(path, "", 0, 0600) &&
 			truncate(path, control->segment_bytes) == 0) ||
-		ha_fault(fault, NULL, "\"%s\" can't be written: %s", arrivals, strerror(errno));
+		ha_fault(fault, NULL, "could not write to directory \"%s\": %s", arrivals, strerror(errno));
 }
 
 /*
@@ -82,7 +82,7 @@ receive(const HaRewind *rewind, const char *arrivals, HaLsn until, HaFault *faul
 	if (ok)
 		return true;
 	ha_process_end_text(&ended, why, sizeof(why));
-	return ha_fault(fault, NULL, "the last WAL of %s can't be fetched: pg_receivewal %s", rewind->leader->name, why);
+	return ha_fault(fault, NULL, "could not fetch the latest WAL from %s: pg_receivewal %s", rewind->leader->name, why);
 }
 
 /* The new segments take the place of those that pg_rewind copied when they were not full yet. */
@@ -107,7 +107,7 @@ move_in(const char *wal, const char *arrivals, const char *first, HaFault *fault
 	if (dir != NULL)
 		closedir(dir);
 	return (ok && ha_files_sync_directory(wal) && ha_files_remove_tree(arrivals)) ||
-		ha_fault(fault, NULL, "the last WAL can't be put into \"%s\": %s", wal, strerror(errno));
+		ha_fault(fault, NULL, "could not move the fetched WAL into \"%s\": %s", wal, strerror(errno));
 }
 
 /* Takes the whole segments of a try that has failed. Whether the source still has the next one decides the fault. */

@@ -188,9 +188,11 @@ ha_hints_check(const HaHints *hints, const HaDivergence *divergence, HaFault *fa
 		search.ended_xid = search.oldest_xid;
 	if (search.pruned || search.deleted)
 		return ha_fault_lasting(fault, NULL,
-								"the removal of rows is discarded, and indexes that no rewind repairs may tell of it");
+								"a rewind is unsafe: the diverged WAL removes rows, and pg_rewind cannot repair "
+								"index entries that may be marked dead as a result");
 	return search.ended_xid == 0 ||
 		ha_fault_lasting(fault, NULL,
-						 "the end of transaction %u is discarded, and pages that no rewind repairs may tell of it",
+						 "a rewind is unsafe: the outcome of transaction %u would be discarded, and pg_rewind "
+						 "cannot repair hint bits that may record it",
 						 search.ended_xid);
 }

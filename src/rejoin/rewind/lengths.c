@@ -100,7 +100,7 @@ ha_lengths_keep(const char *state, const char *data, HaFault *fault)
 		ok = false;
 	ok = ok && ha_files_path(path, state, HA_LENGTHS_FILE) && ha_files_write(path, text, size, 0600);
 	free(text);
-	return ok || ha_fault(fault, NULL, "the lengths of the files can't be written down: %s", strerror(errno));
+	return ok || ha_fault(fault, NULL, "could not record the sizes of the relation files: %s", strerror(errno));
 }
 
 /* ---- After ---- */
@@ -168,7 +168,8 @@ ha_lengths_restore(const char *state, const char *directory, HaFault *fault)
 	bool ok = text != NULL && read_entries(text, &entries) && walk_all(&w);
 
 	if (!ok)
-		ha_fault(fault, NULL, "the files in \"%s\" can't get their lengths back: %s", directory, strerror(errno));
+		ha_fault(fault, NULL, "could not restore the sizes of the relation files in \"%s\": %s", directory,
+				 strerror(errno));
 	free(entries.entry);
 	free(text);
 	return ok;

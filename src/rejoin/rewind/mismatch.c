@@ -60,7 +60,7 @@ check_tablespaces(const char *directory, const PGresult *leaders, HaFault *fault
 			continue;
 		path[length] = '\0';
 		if (has_another_tablespace(leaders, link->d_name, path))
-			ok = ha_fault_lasting(fault, NULL, "the leader has another tablespace in \"%s\"", path);
+			ok = ha_fault_lasting(fault, NULL, "the leader and this member have different tablespaces in \"%s\"", path);
 	}
 	if (links != NULL)
 		closedir(links);
@@ -75,7 +75,8 @@ check_checksums(const HaHints *own, const PGresult *leaders, HaFault *fault)
 	if (!ha_pgconn_is_true(leaders, 0, HAS_CHECKSUMS))
 		return true;
 	return ha_pgdata_control(own->local->programs, own->directory, &control, fault) &&
-		(control.checksums || ha_fault_lasting(fault, NULL, "the leader has data checksums, and this member has none"));
+		(control.checksums ||
+		 ha_fault_lasting(fault, NULL, "data checksums are enabled on the leader, but not on this member"));
 }
 
 static void

@@ -124,11 +124,10 @@ ha_missing_wal_fill(const HaMissingWal *wal, HaLsn from, HaLsn until, HaFault *f
 		for (int tries = 1; !fetch(wal, start, true); tries++)
 		{
 			if (tries == TRIES || !ha_process_pause(tries * HA_SECOND_US))
-				return ha_fault_lasting(fault, NULL,
-										"the WAL at " HA_LSN_FORMAT
-										" is gone: the leader no longer has it, and neither restore_command "
-										"nor a backup server delivers it",
-										HA_LSN_ARGS(start));
+				return ha_fault_lasting(
+					fault, NULL,
+					"the WAL at %X/%X is not available from the leader, restore_command or a backup server",
+					HA_LSN_ARGS(start));
 		}
 	}
 	return true;

@@ -247,7 +247,8 @@ ha_rewind_stop_standby(const HaLocal *local, HaTli tli, HaFault *fault)
 	if (ha_files_path(program, local->programs, "postgres") && run_with_room(local, &job, prepared, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
-	return ha_fault(fault, NULL, "the standby in \"%s\" can't be stopped: %s", local->data, ha_rewind_cause(why));
+	return ha_fault(fault, NULL, "could not bring the crashed standby in \"%s\" to a clean shutdown: %s", local->data,
+					ha_rewind_cause(why));
 }
 
 /* "...at WAL location 0/3018048 on timeline 1": what stands after the words. */
@@ -356,15 +357,18 @@ fail(const HaRewind *rewind, const HaProcessEnd *end, HaFault *fault)
 	if (ha_foreign_says(end->tail, HA_FOREIGN_SOCKET_NOT_COPIED))
 	{
 		snprintf(hint, sizeof(hint),
-				 "set unix_socket_directories of %s to a directory outside of its data directory and restart it, or "
-				 "stop this member and run pg_haops rejoin --clone",
+				 "on %s, set unix_socket_directories to a directory outside of the data directory and restart the "
+				 "server; or stop this member and run pg_haops rejoin --clone",
 				 name);
-		return ha_fault(fault, hint, "the sockets of %s are in its data directory: pg_rewind can't copy it", name);
+		return ha_fault(fault, hint, "the data directory of %s contains socket files, which pg_rewind cannot copy",
+						name);
 	}
 	if (ha_foreign_says(end->tail, HA_FOREIGN_SOURCE_FILE_DENIED))
-		return ha_fault(fault, NULL, "%s: on %s, give it to the server's user", cause, name);
+		return ha_fault(fault, NULL, "%s; on %s, make the user that runs PostgreSQL the owner of this file", cause,
+						name);
 	if (ha_foreign_says(cause, HA_FOREIGN_TABLESPACE_DIRECTORY))
-		return ha_fault(fault, NULL, "each tablespace of %s (\\db in psql) needs its directory here: %s", name, cause);
+		return ha_fault(fault, NULL, "each tablespace of %s (\\db in psql) needs its directory on this machine: %s",
+						name, cause);
 	if (ha_rewind_hopeless(end->tail))
 		return ha_fault_lasting(fault, NULL, "%s (pg_rewind against %s)", cause, name);
 	ha_fault(fault, NULL, "%s (pg_rewind against %s)", cause, name);
@@ -443,7 +447,7 @@ sync_files(const HaRewind *rewind, const char *directory, HaFault *fault)
 	if (ha_files_path(program, rewind->local->programs, "initdb") && ha_process_run(&job, &end))
 		return true;
 	ha_process_end_text(&end, why, sizeof(why));
-	return ha_fault(fault, NULL, "\"%s\" can't be made durable: initdb --sync-only %s", directory, why);
+	return ha_fault(fault, NULL, "could not sync \"%s\" to disk: initdb --sync-only %s", directory, why);
 }
 
 bool
