@@ -140,8 +140,8 @@ configured(HA_ARCHIVE_NO_ARGS)
 	}
 	if (may == waits)
 		ereport(LOG,
-				(may ? errmsg("pg_haops: archiving goes on") :
-					   errmsg("pg_haops: archiving waits: this server does not hold the lease of the leader")));
+				(may ? errmsg("pg_haops: archiving resumed") :
+					   errmsg("pg_haops: archiving is suspended: this server does not hold the lease of the leader")));
 	waits = !may;
 	if (waits)
 		ha_archive_detail("This server does not hold the lease of the leader.");
@@ -226,7 +226,7 @@ pass_refused(const char *file)
 	}
 	if (IsXLogFileName(file) && !ha_archive_progress_give_up(file))
 		return false;
-	ereport(LOG, errmsg("pg_haops: skipping \"%s\" of an earlier timeline: the archive refuses only this file", file));
+	ereport(LOG, errmsg("pg_haops: skipping \"%s\" of an earlier timeline: archiving fails only for this file", file));
 	return true;
 }
 
@@ -311,7 +311,7 @@ ha_archive_look(void)
 		return;
 	XLogArchiveForceDone(failed);
 	PgArchWakeup();
-	ereport(LOG, (errmsg("pg_haops: the archive has not taken \"%s\": it is left out", failed)));
+	ereport(LOG, (errmsg("pg_haops: skipping partial WAL file \"%s\", which could not be archived", failed)));
 }
 
 HA_ARCHIVE_MODULE(configured, archive)

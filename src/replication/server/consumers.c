@@ -34,8 +34,9 @@ await_standbys(XLogRecPtr lsn)
 		if (ha_gate_look(&view) != HA_GATE_OPEN)
 			ereport(ERROR,
 					(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-					 errmsg("this server does not hold the lease of the leader: its slots give no WAL"),
-					 errhint("haops.cluster says who leads.")));
+					 errmsg("this server does not hold the lease of the leader: cannot send WAL from its "
+							"replication slots"),
+					 errhint("Query haops.cluster to find the leader.")));
 		if (ha_holders_keep(&view, lsn))
 		{
 			while (ahead > 0 && !ha_holders_keep(&view, lsn + ahead))
@@ -59,12 +60,13 @@ refuse_copy(void)
 	if (MyReplicationSlot == NULL || strcmp(NameStr(own.data.name), NameStr(MyReplicationSlot->data.name)) == 0)
 		return;
 	if (ha_slot_record_marked(NameStr(MyReplicationSlot->data.name)))
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("replication slot \"%s\" is a copy of the leader's", NameStr(MyReplicationSlot->data.name)),
-			 errhint(
-				 "Name all nodes and target_session_attrs=read-write, or use a slot whose name begins with local_.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("replication slot \"%s\" is a copy of the leader's slot, and cannot be used on a standby",
+						NameStr(MyReplicationSlot->data.name)),
+				 errhint(
+					 "Connect to the leader by listing all nodes with target_session_attrs=read-write, or use a slot "
+					 "whose name begins with local_.")));
 	if (am_walsender)
 		ha_slot_record_mark_own(NameStr(MyReplicationSlot->data.name));
 	own.data = MyReplicationSlot->data;
@@ -201,8 +203,9 @@ ha_consumers_end_without_lease(void)
 		if (user == 0)
 			continue;
 		ereport(LOG,
-				(errmsg("pg_haops: process %d reads the slot \"%s\" without a lease and is ended", (int) user,
-						NameStr(slot->data.name))));
+				(errmsg("pg_haops: terminating process %d, which uses replication slot \"%s\", because this server "
+						"does not hold the lease",
+						(int) user, NameStr(slot->data.name))));
 		kill(user, SIGTERM);
 	}
 	LWLockRelease(ReplicationSlotControlLock);

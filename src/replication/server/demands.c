@@ -52,8 +52,9 @@ meet(const char *name, int configured, int demanded)
 		raised = name;
 	SetConfigOption(name, psprintf("%d", demanded), PGC_POSTMASTER, PGC_S_OVERRIDE);
 	ereport(LOG,
-			(errmsg("pg_haops: %s is %d instead of %d", name, demanded, configured),
-			 errdetail("The WAL of this server was written with that value, and no standby starts with less.")));
+			(errmsg("pg_haops: %s is set to %d instead of %d", name, demanded, configured),
+			 errdetail("The WAL of this server was written with the higher value, and a standby cannot start with "
+					   "less.")));
 }
 
 /* An override: no later reload changes it, in no process. */
@@ -66,7 +67,8 @@ hold(const char *name, const char *value, const char *why)
 		return; /* of other versions */
 	if (strcmp(configured, value) != 0)
 		ereport(LOG,
-				(errmsg("pg_haops: %s is \"%s\" instead of \"%s\"", name, value, configured), errdetail("%s", why)));
+				(errmsg("pg_haops: %s is set to \"%s\" instead of \"%s\"", name, value, configured),
+				 errdetail("%s", why)));
 	SetConfigOption(name, value, PGC_POSTMASTER, PGC_S_OVERRIDE);
 }
 
@@ -81,22 +83,24 @@ hold_no_target(void)
 	for (size_t i = 0; i < lengthof(names); i++)
 	{
 		if (GetConfigOption(names[i], false, false)[0] != '\0')
-			hold(names[i], "", "A member recovers all of its WAL.");
+			hold(names[i], "", "A member must replay all of its WAL.");
 	}
 }
 
 void
 ha_demands_hold(void)
 {
-	static const char safe[] = "A member may lose what it has acknowledged otherwise.";
+	static const char safe[] = "Otherwise a member could lose WAL that it has acknowledged.";
 
 	hold_no_target();
-	hold("recovery_end_command", "", "Each promotion would wait for it: pg_haops has hooks with a time limit.");
-	hold("recovery_target_timeline", "latest", "A member follows each leader.");
+	hold("recovery_end_command", "",
+		 "Each promotion would wait for this command. The pg_haops.on_... hooks have a time "
+		 "limit and can replace it.");
+	hold("recovery_target_timeline", "latest", "A member must follow the timeline of each new leader.");
 	hold("fsync", "on", safe);
 	hold("full_page_writes", "on", safe);
 	hold("data_sync_retry", "off", safe);
-	hold("promote_trigger_file", "", "Only the cluster promotes."); /* of 15: see promotion.h */
+	hold("promote_trigger_file", "", "A member is promoted only by an election."); /* of 15: see promotion.h */
 	hold("wal_sync_method", pstrdup(GetConfigOption("wal_sync_method", false, false)), safe);
 }
 
@@ -170,7 +174,8 @@ meet_slots(void)
 	int count = read_slots(&logical);
 
 	if (count > max_replication_slots)
-		hold("max_replication_slots", psprintf("%d", count + 1), "This server has more slots than that.");
+		hold("max_replication_slots", psprintf("%d", count + 1),
+			 "This server has more replication slots than the configured value allows.");
 	if (logical && !ha_wal_level_decodes())
 		hold("wal_level", "logical", "This server has a logical slot.");
 }
@@ -226,7 +231,8 @@ meet_locks(void)
 	(void) unlink(path);
 	count = Min(count, (long) max_locks_per_xact * LOCKS_FACTOR_MAX);
 	if (count > max_locks_per_xact && count <= LOCKS_MAX * LOCKS_FACTOR)
-		hold("max_locks_per_transaction", psprintf("%ld", count), "Recovery had no room for its locks.");
+		hold("max_locks_per_transaction", psprintf("%ld", count),
+			 "The last recovery ran out of shared memory for locks.");
 }
 
 void
@@ -271,7 +277,9 @@ close_if_asked(void)
 	(void) read_slots(&logical);
 	closed = (unlink(path) == 0 || lowers_alone()) && (!logical || PG_MAJORVERSION_NUM < 16);
 	if (closed)
-		hold("hot_standby", "off", "It is to lead with lower limits than its WAL was written with.");
+		hold("hot_standby", "off",
+			 "This server is about to become the leader with lower limits, such as "
+			 "max_connections, than its WAL was written with.");
 }
 
 bool
@@ -302,7 +310,8 @@ ha_demands_meet(void)
 	meet_locks();
 	close_if_asked();
 	if (max_worker_processes < ha_workers_reserved(true))
-		hold("max_worker_processes", psprintf("%d", ha_workers_reserved(true)), "The workers of pg_haops need that.");
+		hold("max_worker_processes", psprintf("%d", ha_workers_reserved(true)),
+			 "The background workers of pg_haops require this value.");
 	if (!EnableHotStandby)
 		return;
 	control = get_controlfile(DataDir, &whole);

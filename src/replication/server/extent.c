@@ -190,10 +190,10 @@ ha_extent_refuse_own_wal(void)
 		!ha_outside_check(DataDir, directory, &control, hard, &fault))
 		ereport(FATAL,
 				(errmsg("pg_haops: this member needs a clone: %s", fault.text),
-				 errdetail("Single-user mode does that, a start without \"standby.signal\" and the library, or a "
-						   "primary's snapshot that is put back."),
-				 errhint("Copy the leader with \"pg_haops rejoin --clone\". To keep this data as a server of its own, "
-						 "remove the folder \"pg_haops\".")));
+				 errdetail("Possible causes are single-user mode, a start without \"standby.signal\" and the "
+						   "pg_haops library, or a restored snapshot of a primary."),
+				 errhint("Copy the leader with \"pg_haops rejoin --clone\". To keep this data as an independent "
+						 "server, remove the directory \"pg_haops\" from the data directory.")));
 	pfree(file);
 	pfree(hard);
 }

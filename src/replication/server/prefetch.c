@@ -134,7 +134,7 @@ ha_prefetch_look(void)
 			char *said = pnstrdup(child.output, child.output_bytes);
 
 			ha_fault_clean(said);
-			ereport(LOG, errmsg("pg_haops: receiving WAL ahead of replay has ended: %s", said));
+			ereport(LOG, errmsg("pg_haops: stopped receiving WAL ahead of replay: %s", said));
 		}
 		if (!ha_child_runs(&child))
 			(void) ha_files_remove_tree(FOLDER);

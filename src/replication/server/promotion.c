@@ -105,10 +105,9 @@ ha_promotion_look(void)
 		return;
 	ha_shmem_say(HA_EVENT(HA_EV_PROMOTION_IGNORED));
 	ereport(WARNING,
-			(errmsg("pg_haops: ignored a manual promotion request: only the cluster makes a leader"),
-			 errhint(
-				 "\"pg_haops switchover --to\" makes this member the leader; without a majority, \"pg_haops failover "
-				 "--force\" does.")));
+			(errmsg("pg_haops: ignored a manual promotion request: a member is promoted only by an election"),
+			 errhint("To make this member the leader, run \"pg_haops switchover --to\" with its name. Without a "
+					 "majority, run \"pg_haops failover --force\".")));
 }
 
 void

@@ -37,9 +37,10 @@ prepare(TimeLineID tli, XLogRecPtr start)
 	pg_atomic_write_u32(&ha_replication_shmem->gap, 1);
 	ha_shmem_wake(&ha_shmem->ha_proc);
 	ereport(ERROR,
-			(errmsg("pg_haops: timeline %u is not received from %X/%X: this server's WAL ends at %X/%X", tli,
+			(errmsg("pg_haops: cannot receive timeline %u from %X/%X: this server's WAL ends at %X/%X", tli,
 					LSN_FORMAT_ARGS(start), LSN_FORMAT_ARGS(replay_lsn)),
-			 errdetail("Its last record is incomplete. The server restarts, and goes on from there.")));
+			 errdetail("The last WAL record is incomplete. The server will restart and continue from the end of "
+					   "its WAL.")));
 }
 
 /* Is all of this timeline replayed, and still here? The receiver has fetched the leader's history file by now. */

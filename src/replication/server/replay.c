@@ -85,7 +85,9 @@ look_at_receivers(bool wanted, HaUs now_us)
 	else if (!locked && wanted && !in_force && now_us - since_us >= PATIENCE_US && move_passfile(true))
 	{
 		pg_atomic_write_u32(&ha_replication_shmem->receivers_locked, 1);
-		ha_shmem_log(HA_SEVERITY_INFO, "recovery has not applied its configuration: WAL receivers are locked out");
+		ha_shmem_log(HA_SEVERITY_INFO,
+					 "blocking WAL receivers, because the startup process has not applied the new "
+					 "replication settings");
 	}
 }
 
@@ -106,7 +108,7 @@ end_hanging_receiver(HaUs now_us)
 	if (now_us - since_us < RECEIVER_END_US || kill(pid, SIGKILL) != 0)
 		return;
 	since_us = 0;
-	ha_shmem_log(HA_SEVERITY_WARNING, psprintf("the WAL receiver, process %d, does not end, and is killed", (int) pid));
+	ha_shmem_log(HA_SEVERITY_WARNING, psprintf("killed WAL receiver process %d, because it did not exit", (int) pid));
 }
 
 void
@@ -201,11 +203,14 @@ kill_if_told_long_ago(uint32 number, pid_t pid, LocalTransactionId transaction)
 	if (told[number].pid != pid || told[number].transaction != transaction)
 	{
 		told[number] = (struct Told){pid, transaction, ha_clock_boot_us()};
-		ereport(LOG, errmsg("pg_haops: process %d may hold up the replay, and is interrupted", (int) pid));
+		ereport(LOG, errmsg("pg_haops: interrupting process %d, which may be blocking WAL replay", (int) pid));
 	}
 	if (ha_clock_boot_us() - told[number].at_us < KILL_US)
 		return false;
-	ereport(WARNING, errmsg("pg_haops: process %d holds up the replay, heeds no cancel, and is killed", (int) pid));
+	ereport(WARNING,
+			errmsg("pg_haops: killing process %d, which is blocking WAL replay and did not respond to a "
+				   "cancel request",
+				   (int) pid));
 	return kill(pid, SIGKILL) == 0;
 }
 
@@ -320,8 +325,8 @@ ha_replay_look(void)
 		count += cancel(*blocker, out) ? 1 : 0;
 	if (count > 0)
 		ereport(LOG,
-				(errmsg("pg_haops: transactions that hold up the replay are cancelled: %d", count),
-				 errdetail("The cluster takes no writes before this member has replayed its WAL.")));
+				(errmsg("pg_haops: canceled transactions that were blocking WAL replay: %d", count),
+				 errdetail("The cluster cannot accept writes until this member has replayed its WAL.")));
 	kill(startup->pid, SIGUSR1); /* it may sleep for a second before it looks again */
 	return true;
 }

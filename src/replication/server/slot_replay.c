@@ -116,13 +116,15 @@ follow(const Change *change)
 	if (change->wanted == NULL)
 		ReplicationSlotDrop(NameStr(change->own->data.name), true);
 	else if (ha_slot_record_is_own(NameStr(change->wanted->data.name)))
-		ereport(ERROR, (errmsg("this standby has a slot of its own with that name")));
+		ereport(ERROR, (errmsg("this standby has its own slot with the same name")));
 	else if (SlotIsLogical(change->wanted) && !EnableHotStandby && (HA_STANDBYS_DECODE || !ha_wal_level_decodes()))
-		ereport(ERROR, (errmsg("hot_standby is off here")));
+		ereport(ERROR, (errmsg("hot_standby is off on this standby")));
 	else if (lacks_mappings(change->own, change->wanted))
-		ereport(ERROR, (errmsg("its consumer still needs files that are gone here")));
+		ereport(ERROR,
+				(errmsg("the slot's consumer needs files in pg_logical/mappings that this standby has "
+						"already removed")));
 	else if (change->own == NULL && !leaves_room())
-		ereport(ERROR, (errmsg("max_replication_slots is too low here")));
+		ereport(ERROR, (errmsg("max_replication_slots is too low on this standby")));
 	else if (can_move(change->own, change->wanted))
 	{
 		write_snapshot(change);

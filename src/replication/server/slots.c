@@ -139,7 +139,7 @@ make_slot(const char *name, bool keeps_all)
 	ReplicationSlotMarkDirty();
 	ReplicationSlotSave();
 	ReplicationSlotRelease();
-	ereport(LOG, (errmsg("pg_haops: made the replication slot \"%s\"", name)));
+	ereport(LOG, (errmsg("pg_haops: created the replication slot \"%s\"", name)));
 }
 
 static void
@@ -208,9 +208,9 @@ end_stranger(const HaMember *member, const Found *found)
 	if (member != NULL && ha_holders_is_sender(member->id, found->user))
 		return;
 	ereport(LOG,
-			(errmsg("pg_haops: process %d uses the replication slot \"%s\" and is ended", (int) found->user,
+			(errmsg("pg_haops: terminating process %d, which uses replication slot \"%s\"", (int) found->user,
 					found->name),
-			 errdetail("The slot is for a member of the cluster.")));
+			 errdetail("The slot is reserved for a member of the cluster.")));
 	kill(found->user, SIGTERM);
 }
 
@@ -237,7 +237,8 @@ make_missing(const HaStatus *status, const Found *found, int count, int room)
 			make_slot(name, first);
 		else if (!complained)
 			ereport(WARNING,
-					(errmsg("pg_haops: there is no room for the replication slot \"%s\"", name),
+					(errmsg("pg_haops: could not create replication slot \"%s\": all replication slots are in use",
+							name),
 					 errhint("Drop another slot, or raise max_replication_slots.")));
 	}
 	pg_atomic_write_u32(&ha_replication_shmem->slots_full, room < 0);

@@ -37,7 +37,7 @@ find_fault(const char *location)
 	if (!S_ISDIR(about.st_mode))
 		return strerror(ENOTDIR);
 	if (geteuid() != 0 && about.st_uid != geteuid())
-		return "it belongs to another account than the server's";
+		return "the directory is not owned by the user that runs PostgreSQL";
 	return access(location, W_OK | X_OK) == 0 ? NULL : strerror(errno);
 }
 
@@ -69,15 +69,15 @@ ask_member(const HaMember *member, const char *location)
 	fault = strstr(why.text, ANSWER);
 	if (fault == NULL)
 		ereport(WARNING,
-				(errmsg("member \"%s\" could not be asked for the directory \"%s\": %s", member->name, location,
-						why.text),
+				(errmsg("could not ask member \"%s\" to check directory \"%s\": %s", member->name, location, why.text),
 				 errhint("Make sure that the directory exists on that member, or its server will stop.")));
 	else
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("member \"%s\" can't use the directory \"%s\": %s", member->name, location,
+				 errmsg("member \"%s\" cannot use the directory \"%s\": %s", member->name, location,
 						fault + strlen(ANSWER)),
-				 errdetail("Its server would end when it replays this statement, and at each start."),
+				 errdetail("That member's server would stop when it replays this statement, and again at each "
+						   "start."),
 				 errhint("Create the directory on all members, owned by the account that runs PostgreSQL.")));
 }
 

@@ -166,7 +166,7 @@ ha_timelines_complete(void)
 		if (XLogArchivingActive())
 			XLogArchiveForceDone(last_dir_separator(path) + 1);
 		if (copy_segment(from, path, XLogSegmentOffset(own->begin, wal_segment_size)))
-			ereport(LOG, (errmsg("pg_haops: made \"%s\" again: standbys on older timelines need it", path)));
+			ereport(LOG, (errmsg("pg_haops: recreated \"%s\", which standbys on older timelines need", path)));
 	}
 	list_free_deep(history);
 }
@@ -244,9 +244,9 @@ why_not(const HaHard *hard, const ControlFileData *control, const char *name, co
 	TimeLineID tli = timeline_of(name);
 
 	if (!named(hard, tli) || ha_timelines_placeholder(path))
-		return "it is of an unfinished promotion";
+		return "the file is left over from an unfinished promotion";
 	if (IsTLHistoryFileName(name) && leaves_behind(tli, control))
-		return "this server has WAL that is not part of that timeline";
+		return "this server has WAL that is not part of the file's timeline";
 	return NULL;
 }
 
@@ -281,7 +281,7 @@ ha_timelines_tidy(void)
 		if (unlink(path) != 0)
 			ereport(FATAL,
 					(errcode_for_file_access(), errmsg("pg_haops: could not remove \"%s\": %m", path),
-					 errdetail("It must go, because %s.", why)));
+					 errdetail("It must be removed, because %s.", why)));
 		ereport(quiet ? DEBUG1 : LOG, (errmsg("pg_haops: removed \"%s\": %s", path, why)));
 	}
 	FreeDir(dir);

@@ -68,11 +68,10 @@ refuse_blank(Oid tablespace)
 	if (tablespace != InvalidOid && is_blank(tablespace))
 		ereport(FATAL,
 				(errcode_for_file_access(),
-				 errmsg("pg_haops: the tablespace in \"" PATH_FORMAT "\" is not there: %m", tablespace),
-				 errhint(
-					 "Mount its volume. If that is lost for good, run \"pg_haops rejoin --clone\". If the tablespace "
-					 "held temporary files only, make that directory and \"" HA_STAMPS_ACCEPT "\" in it; if it was "
-					 "dropped, remove the link.")));
+				 errmsg("pg_haops: the tablespace in \"" PATH_FORMAT "\" is missing: %m", tablespace),
+				 errhint("Mount the tablespace's volume. If the volume is permanently lost, run \"pg_haops rejoin "
+						 "--clone\". If the tablespace held only temporary files, create that directory with a "
+						 "subdirectory \"" HA_STAMPS_ACCEPT "\". If the tablespace was dropped, remove the link.")));
 }
 
 /* ---- Stamps ---- */
@@ -170,12 +169,14 @@ refuse_copy(void)
 	if (blank == InvalidOid)
 		ereport(FATAL,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("the leader is not copied while a tablespace's volume is not the right one"),
-				 errhint("Its log names the volume. Switch over to another member.")));
+				 errmsg("cannot copy from this server: one of its tablespaces has a wrong or outdated volume"),
+				 errhint("The log of the source server names the volume. If that server is the leader, switch over "
+						 "to another member.")));
 	ereport(FATAL,
 			(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-			 errmsg("the leader is not copied while its tablespace in \"" PATH_FORMAT "\" is not there", blank),
-			 errhint("Mount its volume on the leader. If the tablespace was dropped, remove the link.")));
+			 errmsg("cannot copy from this server: its tablespace in \"%s\" is missing", psprintf(PATH_FORMAT, blank)),
+			 errhint("Mount the tablespace's volume on the source server. If the tablespace was dropped, remove "
+					 "the link.")));
 }
 
 static int
