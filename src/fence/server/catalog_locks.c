@@ -105,8 +105,10 @@ ha_catalog_locks_look(void)
 		if (!holds_up && !may_end_awaited_prepared(all, lock))
 			continue;
 		ereport(LOG,
-				(errmsg("pg_haops: process %d holds up others while it waits for a standby, and is ended", lock->pid),
-				 errdetail("A catalog is locked, which could keep that standby from logging in.")));
+				(errmsg("pg_haops: terminating process %d, which blocks other processes while it waits for a "
+						"standby",
+						lock->pid),
+				 errdetail("A system catalog is locked, which could prevent that standby from logging in.")));
 		kill(lock->pid, SIGTERM);
 	}
 }

@@ -89,7 +89,8 @@ ha_refusal_for_lease(const HaGateView *view)
 			 leader != NULL ?
 				 errdetail("The leader of term %llu is member \"%s\" at %s, port %u.",
 						   (unsigned long long) status->term, leader->name, leader->sql_host, leader->sql_port) :
-				 view->gate.open ? errdetail("This server leads term %llu, but no majority of the members answers it.",
+				 view->gate.open ? errdetail("This server is the leader of term %llu, but cannot reach a majority of "
+											 "the voters.",
 											 (unsigned long long) view->gate.term) :
 								   errdetail("No leader is known in term %llu.", (unsigned long long) status->term),
 			 errhint("Nothing was committed on this server. Send the transaction again to the leader.")));
@@ -102,8 +103,9 @@ ha_refusal_for_lag(void)
 	pg_atomic_fetch_add_u64(&ha_fence_shmem->refused, 1);
 	ereport(ERROR,
 			(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
-			 errmsg("the transaction is refused: no standby that could take over is near enough"),
-			 errdetail("Each is blocked, or lags by more than pg_haops.async_lag_limit (%d kB).",
+			 errmsg("the transaction is refused: no standby that could take over is within the lag limit"),
+			 errdetail("Every standby either cannot become the leader, or lags by more than "
+					   "pg_haops.async_lag_limit (%d kB).",
 					   ha_guc_async_lag_limit_kb),
 			 errhint("Nothing was committed on this server. pg_stat_replication shows the lag of the standbys.")));
 }

@@ -95,8 +95,8 @@ ha_sessions_begin(void)
 		turn_away();
 	if (recovers && (uint64) ha_clock_boot_us() < pg_atomic_read_u64(&ha_fence_shmem->no_readers_until_us))
 		ereport(FATAL,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("the cluster waits for this server to replay its WAL"),
-				 errhint("Connect again.")));
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("connections are refused until this server has replayed its WAL"), errhint("Connect again.")));
 	UnregisterXactCallback(see_transaction, NULL); /* it has nothing to do here, and would cost each commit */
 }
 
@@ -296,8 +296,9 @@ make_room(void)
 	count = end_readers(false);
 	count += count < wanted ? end_readers(true) : 0;
 	if (count > 0)
-		ereport(LOG, errmsg("pg_haops: %d sessions that began read-only are ended to make room for writers", count),
-				errdetail("This server takes writes now, and nine tenths of its connections were used."));
+		ereport(LOG,
+				errmsg("pg_haops: terminated %d sessions that began read-only, to free connections for writers", count),
+				errdetail("This server now accepts writes, and 90%% of its connections were in use."));
 }
 
 /* What clients were told on a standby, or without the lease, is over once this server takes writes. */
@@ -345,7 +346,7 @@ ha_sessions_look(void)
 		ended = true;
 		count = end_sessions(false);
 		if (count > 0)
-			ereport(LOG, errmsg("pg_haops: %d sessions are ended: there may be another leader", count),
+			ereport(LOG, errmsg("pg_haops: terminated %d sessions, because another member may be the leader", count),
 					errdetail("No majority has answered this server for more than an election timeout."));
 	}
 	return !ended;
