@@ -281,7 +281,7 @@ fetch_file(const HaClone *clone, const char *name, uint32_t size, HaFault *fault
 
 	return ha_files_exists(path.text) ||
 		ha_member_copy_file(&login, ha_path("pg_wal/%.32s", name).text, size, path.text, fault) ||
-		ha_fault_prefix(fault, "%s: ", ha_path("could not copy WAL from %s", clone->leader->name).text);
+		ha_fault_prefix(fault, "could not copy WAL from %s: ", clone->leader->name);
 }
 
 /*

@@ -227,7 +227,7 @@ const HaTranslation ha_translations_member[] = {
 	{"WAL directory \"%s\" is not empty", "WAL 目录 \"%1\" 不为空"},
 	{"%sthe leader changed during the copy", "%1拷贝期间主库已变更"},
 	{"the copy failed: pg_basebackup %s", "拷贝失败：pg_basebackup %1"},
-	{"could not copy WAL from %s", "无法拷贝 WAL，来源为 %1"},
+	{"could not copy WAL from %s: ", "无法从 %1 拷贝 WAL："},
 	{"the copy has a different database system identifier than this member",
 	 "拷贝所得数据的数据库系统标识符与本节点不同"},
 
