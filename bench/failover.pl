@@ -201,9 +201,9 @@ sub phases
 
 		next if $after < 0 || $phase{open_s};
 		$phase{"$event->{kind}_s"} //= $after if $event->{kind} =~ /^(?:elected|promote|open)$/;
-		$phase{campaign_repeated} = 1 if $event->{text} =~ /ended without a win/ && $event->{member} eq $new->{name};
-		$first //= $event->{member} if $event->{text} =~ /would vote for it/;
-		$phase{first_campaign_won} //= 0 if $event->{text} =~ /ended without a win/ && $event->{member} eq $first;
+		$phase{campaign_repeated} = 1 if $event->{text} =~ /did not win the election/ && $event->{member} eq $new->{name};
+		$first //= $event->{member} if $event->{text} =~ /starting pre-vote/;
+		$phase{first_campaign_won} //= 0 if $event->{text} =~ /did not win the election/ && $event->{member} eq $first;
 	}
 	return %phase ? (first_campaign_won => ($first // '') eq $new->{name} ? 1 : 0, %phase) : ();
 }

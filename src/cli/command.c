@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/ioctl.h>
 #include <time.h>
 #include <unistd.h>
@@ -23,6 +24,7 @@
 #define WORD_MAX 32
 
 const char *ha_command_example;
+HaLanguage ha_command_language = HA_LANGUAGE_EN;
 
 /* A command that has the option `name` also takes it under `other`, if `command` is NULL or its own name. */
 static const struct
@@ -107,9 +109,10 @@ show_help(const HaCommand *command)
 	puts("Options:");
 	for (const HaOption *option = command->options; option->name != NULL; option++)
 		show_option(option->name, option->argument, option->help);
-	show_option("help", NULL, "show this; so does -h");
+	show_option("help", NULL, "show this help (also -h)");
 	show_synonyms(command);
-	printf("\nExit codes: 0 done, 1 failed, 2 wrong command line, 3 the cluster is not well.\n");
+	printf("\n"
+		   "Exit codes: 0 success, 1 failure, 2 wrong command line, 3 the cluster is not healthy.\n");
 }
 
 /* ---- Reading ---- */
@@ -177,12 +180,12 @@ not_understood(const HaCommand *command, const char *word)
 			(word[0] != '-' || distance > 1 || strlen(name) <= 2))
 			continue;
 		if (distance == 0 && word[1] == '-' && option->argument != NULL)
-			ha_command_misuse(command, "\"%.60s\" is not understood without its %s", word, option->argument);
+			ha_command_misuse(command, "option \"%.60s\" requires a value (%s)", word, option->argument);
 		else
-			ha_command_misuse(command, "\"%.60s\" is not understood; did you mean --%s?", word, option->name);
+			ha_command_misuse(command, "unrecognized argument \"%.60s\"; did you mean --%s?", word, option->name);
 		return;
 	}
-	ha_command_misuse(command, "\"%.60s\" is not understood", word);
+	ha_command_misuse(command, "unrecognized argument \"%.60s\"", word);
 }
 
 static bool
@@ -268,7 +271,7 @@ take_option(const HaCommand *command, const HaOption *option, char *text)
 		case HA_OPTION_LIST:
 			if (list->count == HA_OPTION_LIST_MAX)
 			{
-				ha_command_misuse(command, "--%s was given more than %d times", option->name, HA_OPTION_LIST_MAX);
+				ha_command_misuse(command, "--%s was specified more than %d times", option->name, HA_OPTION_LIST_MAX);
 				return false;
 			}
 			list->item[list->count++] = strcmp(option->argument, "NAME=VALUE") == 0 ? ha_command_setting(text) : text;
@@ -276,7 +279,7 @@ take_option(const HaCommand *command, const HaOption *option, char *text)
 		default:
 			if (*(const char **) option->value != NULL && !command->last_wins)
 			{
-				ha_command_misuse(command, "--%s was given twice", option->name);
+				ha_command_misuse(command, "--%s was specified twice", option->name);
 				return false;
 			}
 			*(const char **) option->value = text;
@@ -305,8 +308,8 @@ list_options(const HaCommand *command, struct option known[OPTIONS_MAX + SYNONYM
 static bool
 refuse_host(const HaCommand *command)
 {
-	ha_command_misuse(command, "-h shows the help, and takes no host%s",
-					  find_option(command, "through") >= 0 ? "; name a member with --through and --key" : "");
+	ha_command_misuse(command, "-h shows the help, and does not accept a host%s",
+					  find_option(command, "through") >= 0 ? "; specify a member with --through and --key" : "");
 	return false;
 }
 
@@ -347,7 +350,7 @@ ha_command_read(const HaCommand *command, int argc, char **argv, int *operand, H
 	*operand = optind;
 	if (optind + command->words > argc)
 	{
-		ha_command_misuse(command, "something is missing: it takes %s", command->synopsis);
+		ha_command_misuse(command, "missing argument; expected: %s", command->synopsis);
 		return false;
 	}
 	if (optind + command->words < argc &&
@@ -403,6 +406,74 @@ ha_command_quoted(const char *word)
 	return text;
 }
 
+/* A locale's name such as zh_CN.UTF-8 is accepted too, because that is how people know their language. */
+static bool
+names_language(const char *name, const char *code)
+{
+	return strncasecmp(name, code, 2) == 0 && (name[2] == '\0' || name[2] == '_' || name[2] == '-');
+}
+
+bool
+ha_command_set_language(const HaCommand *command, const char *name, bool json, HaExit *code)
+{
+	if (name != NULL && !names_language(name, "en") && !names_language(name, "zh"))
+	{
+		*code = ha_command_misuse(command, "--language must be en or zh, not \"%.40s\"", name);
+		return false;
+	}
+	ha_command_language = name != NULL && names_language(name, "zh") && !json ? HA_LANGUAGE_ZH : HA_LANGUAGE_EN;
+	return true;
+}
+
+HaTranslated
+ha_command_text(const char *format, ...)
+{
+	char text[HA_TRANSLATION_SIZE];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	return ha_translated(text, ha_command_language);
+}
+
+/* These first bytes of UTF-8 cover Chinese characters and their punctuation. */
+static bool
+is_wide(char byte)
+{
+	return (unsigned char) byte >= 0xE3;
+}
+
+int
+ha_command_columns(const char *text, size_t length)
+{
+	int columns = 0;
+
+	for (size_t i = 0; i < length; i++)
+		columns += is_wide(text[i]) ? 2 : ((unsigned char) text[i] & 0xC0) != 0x80;
+	return columns;
+}
+
+int
+ha_command_field_width(const char *text, int columns)
+{
+	return columns + (int) strlen(text) - ha_command_columns(text, strlen(text));
+}
+
+/* Chinese has no blanks, so a line may be broken at any of its characters, but not before a punctuation mark. */
+static size_t
+chinese_word_length(const char *text, size_t blanks, size_t limit)
+{
+	size_t length = blanks + (is_wide(text[blanks]) ? strnlen(text + blanks, 3) : 0);
+
+	while (!is_wide(text[blanks]) && length < limit && !is_wide(text[length]))
+		length++;
+	while (strncmp(text + length, "，", 3) == 0 || strncmp(text + length, "；", 3) == 0 ||
+		   strncmp(text + length, "：", 3) == 0 || strncmp(text + length, "）", 3) == 0)
+		length += 3;
+	return length;
+}
+
 /* Up to the next blank; with "pg_haops" up to the end of the clause. */
 static size_t
 word_length(const char *text)
@@ -410,7 +481,8 @@ word_length(const char *text)
 	size_t blanks = strspn(text, " ");
 	size_t length = blanks + (strncmp(text + blanks, "pg_haops ", 9) == 0 ? strcspn(text + blanks, ",;\n") : 0);
 
-	return length + strcspn(text + length, " \n");
+	length += strcspn(text + length, " \n");
+	return ha_command_language == HA_LANGUAGE_ZH ? chinese_word_length(text, blanks, length) : length;
 }
 
 static const char *
@@ -423,13 +495,14 @@ print_line(const char *line, int indent, int width)
 	for (size_t length; *line != '\n' && *line != '\0'; line += length)
 	{
 		length = word_length(line);
-		if (column > margin && column + (int) length > width)
+		if (column > margin && column + ha_command_columns(line, length) > width)
 		{
 			column = printf("\n%*s", margin, "") - 1;
 			line += strspn(line, " ");
 			length = word_length(line);
 		}
-		column += printf("%.*s", (int) length, line);
+		printf("%.*s", (int) length, line);
+		column += ha_command_columns(line, length);
 	}
 	putchar('\n');
 	return *line == '\n' ? line + 1 : line;
@@ -454,8 +527,16 @@ ha_command_print(int indent, const char *format, ...)
 static void
 put_line(const char *head, const char *kind, const char *text)
 {
+	HaTranslated translated;
+
+	if (ha_command_language != HA_LANGUAGE_EN)
+	{
+		translated = ha_translated(text, ha_command_language);
+		text = translated.text;
+	}
 	fflush(stdout);
-	fprintf(stderr, "pg_haops%s%s: %s", head[0] != '\0' ? " " : "", head, kind);
+	fprintf(stderr, "pg_haops%s%s: %s", head[0] != '\0' ? " " : "", head,
+			ha_translated(kind, ha_command_language).text);
 	for (const char *c = text; *c != '\0'; c++)
 		fputc((unsigned char) *c < ' ' || *c == 0x7f ? '?' : *c, stderr);
 	fputc('\n', stderr);
@@ -480,7 +561,7 @@ ha_command_misuse(const HaCommand *command, const char *format, ...)
 	vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
 	put_line(command->name, "error: ", text);
-	snprintf(text, sizeof(text), "pg_haops %s --help shows what it takes", command->name);
+	snprintf(text, sizeof(text), "run pg_haops %s --help for more information", command->name);
 	put_line(command->name, "hint: ", text);
 	return HA_EXIT_USAGE;
 }

@@ -12,6 +12,7 @@
 #include "rejoin/clone/clone.h"
 #include "common/fault.h"
 #include "common/path.h"
+#include "status/pure/translation.h"
 
 /* Exit codes of every command. */
 typedef enum HaExit
@@ -90,6 +91,25 @@ extern char *ha_command_setting(char *word);
 extern int ha_command_distance(const char *a, const char *b);
 
 /* ---- Speaking ---- */
+
+/* This option is for commands that can print Chinese. Their JSON is for programs, and stays English. */
+#define HA_LANGUAGE_OPTION(value) \
+	{ \
+		"language", HA_OPTION_TEXT, &(value), "WHICH", "en (default) or zh", 0, 0 \
+	}
+
+/* Errors, warnings and ha_command_text() are in this language. */
+extern HaLanguage ha_command_language;
+
+/* Sets the language from the value of that option, which may be NULL. Returns false after reporting a wrong value. */
+extern bool ha_command_set_language(const HaCommand *command, const char *name, bool json, HaExit *code);
+
+/* Formats a message, and translates it into ha_command_language. */
+extern HaTranslated ha_command_text(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+/* Returns the field width with which printf() pads a text to `columns` of a terminal; Chinese takes two each. */
+extern int ha_command_field_width(const char *text, int columns);
+extern int ha_command_columns(const char *text, size_t length);
 
 /*
  * Sentences for standard output. On a terminal a line is broken between words to fit, and goes on below its text, which

@@ -78,7 +78,7 @@ sub _habits
 		{
 			my ($words) = $string->[1] =~ /($habit->[0])/ or next;
 			next if _is_frozen($source, $string);
-			push @found, [ $source->{path}, $string->[0], "\"$words\" in a message; write $habit->[1]" ];
+			push @found, [ $source->{path}, $string->[0], "\"$words\" in a message; write $habit->[1]", $words ];
 		}
 	}
 	return @found;
@@ -106,7 +106,7 @@ sub _translations
 	return @found;
 }
 
-# Returns what is wrong with the messages of these sources, as [path, line, what].
+# Returns what is wrong with the messages of these sources, as [path, line, what, the words of a habit].
 sub complaints
 {
 	my @sources = grep { $_->{path} =~ m{^src/} && $_->{path} !~ m{/vendor/} } @_;

@@ -87,7 +87,7 @@ ha_cmd_clusters(int argc, char **argv)
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
 	if (!ha_etcd_options_settle(&given) || given.value[HA_ETCD_ENDPOINTS] == NULL)
-		return ha_command_misuse(&command, "--etcd is needed");
+		return ha_command_misuse(&command, "--etcd is required");
 	if (!ha_etcd_options_open(&etcd, &given, NULL, &fault) || (all = ha_listing_read_all(&etcd, &fault)) == NULL)
 		return ha_command_fail(&command, &fault);
 	if (as_json)

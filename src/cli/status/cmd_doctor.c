@@ -15,11 +15,13 @@ static struct
 	HaReach reach;
 	bool json;
 	bool quiet;
+	const char *language;
 } given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
 
 static const HaOption options[] = {HA_REACH_OPTIONS(given.reach),
 								   {"json", HA_OPTION_FLAG, &given.json, NULL, "print one JSON object", 0, 0},
 								   {"quiet", HA_OPTION_FLAG, &given.quiet, NULL, "show only problems", 0, 0},
+								   HA_LANGUAGE_OPTION(given.language),
 								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"doctor", "[--data DIR | --through HOST:PORT --key FILE] [OPTION]...",
@@ -27,7 +29,7 @@ static const HaCommand command = {"doctor", "[--data DIR | --through HOST:PORT -
 								  "it. Exit code 3: such a problem was found.",
 								  options, false};
 
-static const char *const words[] = {"good", "warning", "BAD"};
+static const char *const words[][HA_LANGUAGE_COUNT] = {{"good", "正常"}, {"warning", "警告"}, {"BAD", "严重"}};
 
 static void
 show_text(const HaFindings *findings)
@@ -35,12 +37,14 @@ show_text(const HaFindings *findings)
 	for (int i = 0; i < findings->count; i++)
 	{
 		const HaFinding *finding = &findings->finding[i];
+		const char *level = words[finding->level][ha_command_language];
 
 		if (given.quiet && finding->level == HA_FINDING_GOOD)
 			continue;
-		ha_command_print(9, "%-8s %s\n", words[finding->level], finding->text);
+		ha_command_print(9, "%-*s %s\n", ha_command_field_width(level, 8), level,
+						 ha_command_text("%s", finding->text).text);
 		if (finding->remedy[0] != '\0')
-			ha_command_print(9, "         -> %s\n", finding->remedy);
+			ha_command_print(9, "         -> %s\n", ha_command_text("%s", finding->remedy).text);
 	}
 }
 
@@ -56,7 +60,8 @@ show_json(const HaFindings *findings)
 		json_t *one = json_pack("{}");
 
 		json_object_set_new(one, "level",
-							json_string(finding->level == HA_FINDING_BAD ? "bad" : words[finding->level]));
+							json_string(finding->level == HA_FINDING_BAD ? "bad" :
+																		   words[finding->level][HA_LANGUAGE_EN]));
 		json_object_set_new(one, "text", json_string(finding->text));
 		json_object_set_new(one, "remedy", finding->remedy[0] != '\0' ? json_string(finding->remedy) : json_null());
 		json_array_append_new(list, one);
@@ -76,7 +81,9 @@ ha_cmd_doctor(int argc, char **argv)
 	HaExit code;
 	int operand;
 
-	if (!ha_command_read(&command, argc, argv, &operand, &code) || !ha_reach_open(&given.reach, &command, &code))
+	if (!ha_command_read(&command, argc, argv, &operand, &code) ||
+		!ha_command_set_language(&command, given.language, given.json, &code) ||
+		!ha_reach_open(&given.reach, &command, &code))
 		return code;
 	if (given.reach.is_local)
 		ha_doctor_local(&given.reach, &findings);

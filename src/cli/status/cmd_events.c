@@ -8,15 +8,18 @@
 #include "common/clock.h"
 #include "common/moment.h"
 #include "common/path.h"
+#include "status/pure/glossary.h"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
 static const char *since;
+static const char *language;
 static bool json;
 
 static const HaOption options[] = {HA_REACH_OPTIONS(reach),
 								   {"since", HA_OPTION_TEXT, &since, "WHEN",
 									"'2026-12-24 18:30', or an age: 10min, 2h, 1d", 0, 0},
 								   {"json", HA_OPTION_FLAG, &json, NULL, "print one JSON object per line", 0, 0},
+								   HA_LANGUAGE_OPTION(language),
 								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"events", "[--since WHEN] [OPTION]...",
@@ -32,7 +35,7 @@ show(int64_t since_us, HaFault *fault)
 						  fault);
 
 	if (ok && since != NULL && view.event_count == HA_EVENTS_KEPT && view.event[0].key.wall_us > since_us)
-		ha_command_say("events before %s are in the members' logs only",
+		ha_command_say("events before %s can be found only in the members' logs",
 					   ha_moment_text(view.event[0].key.wall_us).text);
 	for (uint32_t i = 0; ok && i < view.event_count; i++)
 	{
@@ -43,7 +46,8 @@ show(int64_t since_us, HaFault *fault)
 			ha_status_show_event_json(&view, event);
 		else if (event->key.wall_us >= since_us)
 			printf("%s  %s  %s: %s\n", ha_moment_text(event->key.wall_us).text, origin != NULL ? origin : "?",
-				   ha_event_name(event->kind), ha_event_message(event, HA_LANGUAGE_EN).text);
+				   ha_glossary_translate(ha_event_name(event->kind), ha_command_language),
+				   ha_event_message(event, ha_command_language).text);
 	}
 	return ok;
 }
@@ -57,7 +61,8 @@ ha_cmd_events(int argc, char **argv)
 	HaExit code;
 	int operand;
 
-	if (!ha_command_read(&command, argc, argv, &operand, &code))
+	if (!ha_command_read(&command, argc, argv, &operand, &code) ||
+		!ha_command_set_language(&command, language, json, &code))
 		return code;
 	if (since != NULL && strchr(since, ':') == NULL && ha_moment_parse_length(since, &ago_us))
 		since_us = ha_clock_wall_us() - ago_us;

@@ -13,6 +13,7 @@
 #include "common/clock.h"
 #include "common/moment.h"
 #include "common/process.h"
+#include "status/pure/glossary.h"
 
 #define AGAIN_US (200 * HA_US_PER_MS)
 #define WATCH_US (1000 * HA_US_PER_MS)
@@ -26,6 +27,7 @@ static struct
 	bool wide;
 	bool watch;
 	long wait_s;
+	const char *language;
 } given = {.reach = {.timeout_s = HA_REACH_TIMEOUT_S}};
 
 static const HaOption options[] =
@@ -36,6 +38,7 @@ static const HaOption options[] =
 	 {"events", HA_OPTION_FLAG, &given.events, NULL, "also show recent events, oldest first", 0, 0},
 	 {"wait", HA_OPTION_NUMBER, &given.wait_s, "SECONDS", "wait up to this long for the cluster to be healthy", 0,
 	  86400},
+	 HA_LANGUAGE_OPTION(given.language),
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"status", "[--data DIR | --through HOST:PORT --key FILE] [OPTION]...",
@@ -89,7 +92,7 @@ ask(HaReach *reach, HaStatusView *view, HaFault *fault)
 	else if (!ha_contact_any(&reach->contact, &view->told, reach->limit_us, fault))
 		return false;
 	if (!view->told.has_config)
-		return ha_fault(fault, NULL, "the member that answers has no configuration yet");
+		return ha_fault(fault, NULL, "the member that answered has no cluster configuration yet");
 	if (ha_status_leads(&view->told))
 		view->has_leader = true;
 	else if (ha_contact_leader(&reach->contact, &leader, NULL, 2 * limit_us, &ignored))
@@ -127,7 +130,7 @@ diagnose(HaStatusView *view)
 							  .incompatible = view->versions.incompatible,
 							  .local = view->asked_answers ? &view->asked : NULL};
 
-	ha_diagnose(&input, HA_LANGUAGE_EN, &view->diagnosis);
+	ha_diagnose(&input, ha_command_language, &view->diagnosis);
 }
 
 /* ---- As a table ---- */
@@ -140,14 +143,15 @@ show_events(const HaStatusView *view)
 		const HaEventRecord *event = &view->event[i];
 		const char *origin = ha_members_name(&view->told, event->key.origin);
 		time_t seconds = (time_t) (event->key.wall_us / 1000000);
+		const char *kind = ha_glossary_translate(ha_event_name(event->kind), ha_command_language);
 		char when[32] = "";
 		struct tm parts;
 
 		if (gmtime_r(&seconds, &parts) != NULL)
 			strftime(when, sizeof(when), "%H:%M:%S", &parts);
-		printf("  %s.%03d  %-12s term %-4" PRIu64 " %-16s %s\n", when, (int) (event->key.wall_us / 1000 % 1000),
-			   origin != NULL ? origin : "?", event->term, ha_event_name(event->kind),
-			   ha_event_message(event, HA_LANGUAGE_EN).text);
+		printf("  %s.%03d  %-12s %s %-4" PRIu64 " %-*s %s\n", when, (int) (event->key.wall_us / 1000 % 1000),
+			   origin != NULL ? origin : "?", ha_command_language == HA_LANGUAGE_ZH ? "任期" : "term", event->term,
+			   ha_command_field_width(kind, 16), kind, ha_event_message(event, ha_command_language).text);
 	}
 }
 
@@ -167,6 +171,10 @@ show_remedy(const HaProblem *problem)
 static void
 show_diagnosis(const HaStatusView *view)
 {
+	static const char *const labels[][HA_LANGUAGE_COUNT] = {{"ready", "就绪"},
+															{"manual failover", "手动切换"},
+															{"NOT ready", "未就绪"}};
+	const char *colon = ha_command_language == HA_LANGUAGE_ZH ? "：" : ": ";
 	const HaDiagnosis *diagnosis = &view->diagnosis;
 	const HaProblem *end = diagnosis->problem + diagnosis->count;
 	bool manual = diagnosis->summary.code == HA_PROBLEM_MANUAL;
@@ -175,14 +183,14 @@ show_diagnosis(const HaStatusView *view)
 	{
 		if (problem->cause.text[0] == '\0')
 			continue;
-		ha_command_print(4, "%s: %s\n", ha_members_name(&view->told, problem->member), problem->cause.text);
+		ha_command_print(4, "%s%s%s\n", ha_members_name(&view->told, problem->member), colon, problem->cause.text);
 		show_remedy(problem);
 	}
-	ha_command_print(4, "%s%s%s: %s\n", ha_status_colour(diagnosis->ready || manual ? HA_STATUS_GOOD : HA_STATUS_BAD),
-					 diagnosis->ready ? "ready" :
-						 manual		  ? "manual failover" :
-										"NOT ready",
-					 ha_status_colour(HA_STATUS_PLAIN), diagnosis->summary.reason);
+	ha_command_print(4, "%s%s%s%s%s\n", ha_status_colour(diagnosis->ready || manual ? HA_STATUS_GOOD : HA_STATUS_BAD),
+					 labels[diagnosis->ready ? 0 :
+								manual		 ? 1 :
+											   2][ha_command_language],
+					 ha_status_colour(HA_STATUS_PLAIN), colon, diagnosis->summary.reason);
 	show_remedy(&diagnosis->summary);
 	for (const HaProblem *problem = diagnosis->problem; problem < end && problem->member == 0; problem++)
 	{
@@ -213,11 +221,17 @@ show_pause(const HaStatusView *view)
 			found = &view->event[i];
 	}
 	if (view->told.config.paused && found != NULL)
-		ha_command_print(4, "%s: %s; pg_haops resume ends it\n", utc_text(found->key.wall_us, when),
-						 ha_event_message(found, HA_LANGUAGE_EN).text);
+		ha_command_print(4, "%s\n",
+						 ha_command_text("%s: %s; run pg_haops resume to end the pause",
+										 utc_text(found->key.wall_us, when),
+										 ha_event_message(found, ha_command_language).text)
+							 .text);
 	if (view->told.config.paused && view->told.pause_left_s != 0)
-		ha_command_print(4, "the pause ends by itself at %s (pg_haops.pause_limit)\n",
-						 utc_text(view->told.wall_us + (int64_t) view->told.pause_left_s * 1000000, when));
+		ha_command_print(4, "%s\n",
+						 ha_command_text("the pause ends automatically at %s (pg_haops.pause_limit)",
+										 utc_text(view->told.wall_us + (int64_t) view->told.pause_left_s * 1000000,
+												  when))
+							 .text);
 }
 
 static void
@@ -228,11 +242,14 @@ show_table(const HaStatusView *view)
 	ha_status_show_members(view, given.wide);
 	show_diagnosis(view);
 	if (ha_versions_are_mixed(&view->versions, &view->told.config, list, sizeof(list)))
-		ha_command_print(4, "mixed versions of pg_haops: %s\n  -> " HA_VERSIONS_MIXED_HINT "\n", list);
+		ha_command_print(4, "%s\n  -> %s\n", ha_command_text("mixed versions of pg_haops: %s", list).text,
+						 ha_command_text(HA_VERSIONS_MIXED_HINT).text);
 	show_pause(view);
 	if (!view->asked_answers)
-		ha_command_print(4, "the member that was asked does not answer; this is the view of %s\n",
-						 ha_members_name(&view->told, view->told.id));
+		ha_command_print(4, "%s\n",
+						 ha_command_text("the member that was asked does not answer; this is the view of %s",
+										 ha_members_name(&view->told, view->told.id))
+							 .text);
 	if (given.events)
 		show_events(view);
 }
@@ -263,7 +280,9 @@ ha_cmd_status(int argc, char **argv)
 	HaUs until_us;
 	int operand;
 
-	if (!ha_command_read(&command, argc, argv, &operand, &code) || !ha_reach_open(&given.reach, &command, &code))
+	if (!ha_command_read(&command, argc, argv, &operand, &code) ||
+		!ha_command_set_language(&command, given.language, given.json, &code) ||
+		!ha_reach_open(&given.reach, &command, &code))
 		return code;
 	until_us = ha_clock_now().mono_us + (HaUs) given.wait_s * 1000 * HA_US_PER_MS;
 	do

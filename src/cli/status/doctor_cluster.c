@@ -49,10 +49,14 @@ ask_member(HaReach *reach, Answers *answers, const HaMember *member, HaFindings 
 		if (fault.code == HA_FAULT_KEY_REFUSED)
 		{
 			answers->other_key |= ha_set_of(member->id);
-			snprintf(fault.hint, sizeof(fault.hint), "one of the two may have been removed while it was away");
+			snprintf(fault.hint, sizeof(fault.hint),
+					 "that member or this one may have been removed from the cluster while it was "
+					 "down");
 		}
 		if (fault.hint[0] == '\0')
-			snprintf(fault.hint, sizeof(fault.hint), "is it running, and may this machine reach port %u of %s?",
+			snprintf(fault.hint, sizeof(fault.hint),
+					 "check that the member is running, and that this machine can reach port %u of "
+					 "%s",
 					 member->peer_port, member->peer_host);
 		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
 		return;
@@ -88,7 +92,7 @@ check_times(const Answers *answers, HaFindings *findings)
 			status->heartbeat_interval_ms != first->heartbeat_interval_ms)
 			ha_findings_add(
 				findings, HA_FINDING_WARN,
-				"set pg_haops.election_timeout and pg_haops.heartbeat_interval to the same on all members",
+				"set pg_haops.election_timeout and pg_haops.heartbeat_interval to the same values on all members",
 				"election timeout and heartbeat interval are %u ms and %u ms on %s, but %u ms and %u ms on %s",
 				status->election_timeout_ms, status->heartbeat_interval_ms, name_of(answers, status->id),
 				first->election_timeout_ms, first->heartbeat_interval_ms, name_of(answers, first->id));
@@ -98,15 +102,16 @@ check_times(const Answers *answers, HaFindings *findings)
 static void
 check_versions(const Answers *answers, HaFindings *findings)
 {
-	char list[400];
+	char list[1024];
 
 	if (ha_versions_are_mixed(&answers->versions, &answers->cluster.config, list, sizeof(list)))
 		ha_findings_add(findings, HA_FINDING_WARN, HA_VERSIONS_MIXED_HINT, "mixed versions of pg_haops: %s", list);
 	else if (strverscmp(answers->cluster.software, HA_VERSION) < 0)
 		ha_findings_add(findings, HA_FINDING_WARN, HA_VERSIONS_MIXED_HINT,
-						"this program is pg_haops " HA_VERSION ", but the members run %s", answers->cluster.software);
+						"this program is pg_haops %s, but the members run %s", HA_VERSION, answers->cluster.software);
 	else if (answers->versions.incompatible == 0)
-		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "all that answer run pg_haops %s", answers->cluster.software);
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "all running members have pg_haops %s",
+						answers->cluster.software);
 }
 
 static void
@@ -123,10 +128,10 @@ check_clocks(const Answers *answers, HaFindings *findings)
 			continue;
 		good = false;
 		ha_findings_add(findings, HA_FINDING_WARN, "synchronize the clocks with chrony or systemd-timesyncd",
-						"the clock of %s is %" PRId64
-						" ms %s; nothing is decided by it, but the times of events are wrong",
-						name_of(answers, id), (ahead_us < 0 ? -ahead_us : ahead_us) / HA_US_PER_MS,
-						ahead_us < 0 ? "behind" : "ahead");
+						ahead_us < 0 ? "the clock of %s is %" PRId64
+									   " ms behind; this affects only the times of events" :
+									   "the clock of %s is %" PRId64 " ms ahead; this affects only the times of events",
+						name_of(answers, id), (ahead_us < 0 ? -ahead_us : ahead_us) / HA_US_PER_MS);
 	}
 	if (good && answers->answered != 0)
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "the clocks agree within a second");
@@ -155,14 +160,14 @@ check_reach(const Answers *answers, HaFindings *findings)
 			if (!ha_set_has(answers->answered, id))
 				continue; /* that it does not answer is said already */
 			good = false;
-			snprintf(remedy, sizeof(remedy), "let %s reach port %u of %s", name_of(answers, status->id),
+			snprintf(remedy, sizeof(remedy), "allow %s to connect to port %u of %s", name_of(answers, status->id),
 					 other->peer_port, other->peer_host);
-			ha_findings_add(findings, HA_FINDING_WARN, remedy, "%s can't open a connection to %s",
-							name_of(answers, status->id), other->name);
+			ha_findings_add(findings, HA_FINDING_WARN, remedy, "%s cannot connect to %s", name_of(answers, status->id),
+							other->name);
 		}
 	}
 	if (good && ha_set_count(answers->answered) > 1)
-		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "all that answer reach each other, both ways");
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "all running members can connect to each other");
 }
 
 typedef struct Differences
@@ -204,12 +209,13 @@ check_files(HaReach *reach, const Answers *answers, const HaMember *member, HaFi
 			ha_findings_add(
 				findings, HA_FINDING_WARN,
 				file == HA_SHOWN_SETTINGS ?
-					"pg_haops config diff shows all differences" :
-					"after a failover clients may be locked out; pg_haops config diff shows all differences",
-				"%s: %s%s", ha_shown_names[file], found.first[file], found.count[file] > 1 ? "; and more" : "");
+					"run pg_haops config diff to see all differences" :
+					"after a failover clients may be locked out; run pg_haops config diff to see all differences",
+				"%s: %s%s", ha_shown_names[file], found.first[file],
+				found.count[file] > 1 ? "; there are more differences" : "");
 	}
 	if (count == 0)
-		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s has the settings and the login rules of %s", member->name,
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s has the same settings and login rules as %s", member->name,
 						leader->name);
 }
 
@@ -228,15 +234,17 @@ check_channels(const HaConfig *config, char all[][CHANNELS_SIZE], HaSet asked, H
 			uint32_t first = 0;
 
 			if (strcmp(state, "working") != 0 && strcmp(state, "held") != 0)
-				ha_findings_add(findings, HA_FINDING_WARN, "haops.alert_channel there says why",
-								"the channel %s of %s is %s", name, config->member[i].name, state);
+				ha_findings_add(findings, HA_FINDING_WARN, "see haops.alert_channel on that member for the cause",
+								"channel %s on %s has the state \"%s\"", name, config->member[i].name, state);
 			while (strstr(all[first], word.text) == NULL && first < i)
 				first++;
 			for (uint32_t j = 0; first == i && strcmp(state, "unusable") != 0 && j < config->member_count; j++)
 			{
 				if (ha_set_has(asked, config->member[j].id) && strstr(all[j], word.text) == NULL)
-					ha_findings_add(findings, HA_FINDING_WARN, "run pg_haops channel copy: the leader sends the alerts",
-									"%s lacks the channel %s of %s", config->member[j].name, name,
+					ha_findings_add(findings, HA_FINDING_WARN,
+									"run pg_haops channel copy, because any member can become the leader, "
+									"which sends the alerts",
+									"%s does not have the channel %s, which %s has", config->member[j].name, name,
 									config->member[i].name);
 			}
 		}
@@ -253,8 +261,8 @@ check_hooks(HaReach *reach, const HaMember *member, HaFindings *findings)
 						&(HaFault){0}) &&
 		hook[0] != '\0')
 		ha_findings_add(findings, HA_FINDING_WARN,
-						"check that member's log, and which node holds what the hook manages",
-						"the hook on_%s of %s fails", hook, member->name);
+						"see that member's log, and check which node has the resource that the hook manages",
+						"the hook on_%s fails on %s", hook, member->name);
 }
 
 static void
@@ -286,8 +294,8 @@ add_problem(HaFindings *findings, const HaProblem *problem)
 {
 	static const HaFindingLevel levels[] = {HA_FINDING_GOOD, HA_FINDING_WARN, HA_FINDING_BAD};
 
-	ha_findings_add(findings, levels[problem->severity], ha_problem_remedy_line(problem, HA_LANGUAGE_EN).text, "%s",
-					problem->reason);
+	ha_findings_add(findings, levels[problem->severity], ha_problem_remedy_line(problem, ha_command_language).text,
+					"%s", problem->reason);
 }
 
 static void
@@ -308,7 +316,7 @@ add_diagnosis(HaReach *reach, Answers *answers, HaFindings *findings)
 							 &ignored);
 	for (HaSet s = ha_status_leads(status) || ha_status_opens(status) ? 0 : answers->answered; s != 0; s &= s - 1)
 		(void) ha_status_take_summary(status, &answers->of[ha_set_first(s)]);
-	ha_diagnose(&input, HA_LANGUAGE_EN, &diagnosis);
+	ha_diagnose(&input, ha_command_language, &diagnosis);
 	for (uint32_t i = 0; i < diagnosis.count; i++)
 		if (!diagnosis.problem[i].redundant)
 			add_problem(findings, &diagnosis.problem[i]);
@@ -324,7 +332,7 @@ check_etcd(const Answers *answers, HaFindings *findings)
 	for (HaSet s = answers->answered; s != 0; s &= s - 1)
 		arbiter &= answers->of[ha_set_first(s)].reaches;
 	if (arbiter != 0)
-		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "all servers that answer can use etcd");
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "all running nodes can use etcd");
 }
 
 /* By its own word only: one whose files have hot_standby = off tells the leader, too. */
@@ -374,8 +382,8 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 			continue;
 		if (answered && is_closed_for_restart(&answers, member->id))
 			ha_findings_add(findings, HA_FINDING_WARN,
-							"the member accepts clients again when it leads, or within a minute",
-							"a rolling restart has closed %s to clients", member->name);
+							"the member accepts clients again when it becomes the leader, or within a minute",
+							"%s refuses clients during a rolling restart", member->name);
 		else if (answered ? has_server(&answers.of[member->id]) : (member->flags & HA_MEMBER_DATA) != 0)
 			ha_doctor_server(reach, member, answered, findings);
 		if (answered && has_server(&answers.of[member->id]))

@@ -41,7 +41,7 @@ check_home(const HaReach *reach, const HaMember *leader, HaFindings *findings)
 	if (ha_pgconn_value(target, HA_SQL(HA_SCHEMA_VERSION_SQL), version, sizeof(version), &(HaFault){0}) &&
 		version[0] == '\0')
 		ha_findings_add(findings, HA_FINDING_WARN, "run CREATE EXTENSION pg_haops in that database",
-						"no alert rule runs, because database %s lacks the extension", home);
+						"alert rules do not run, because the extension is not installed in database %s", home);
 }
 
 void

@@ -19,6 +19,7 @@
 #include "pgtools/login.h"
 #include "pgtools/pure/conf.h"
 #include "common/pure/text.h"
+#include "status/pure/event_decode.h"
 
 #define SPACE_WARN_BYTES ((uint64_t) 4 * 1024 * 1024 * 1024)
 
@@ -46,27 +47,33 @@ check_files(const HaReach *reach, HaFindings *findings)
 	bool marked;
 	HaFault fault = {.text = ""};
 
-	ha_findings_add(findings, HA_FINDING_GOOD, NULL, "state and key of member %u can be read",
+	ha_findings_add(findings, HA_FINDING_GOOD, NULL, "the state file and key of member %u are readable",
 					(unsigned) reach->hard.id);
 	if (ha_config_member(&reach->hard.config, reach->hard.id) == NULL)
 		ha_findings_add(findings, HA_FINDING_BAD, "add this member again with pg_haops join --adopt",
-						"this member's configuration does not name it: it takes no part");
+						"this member is not in the cluster configuration, and does not take part in the cluster");
 	if (!ha_marker_read(reach->local.state, &marker, &marked, &fault))
 		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
 	text = read_line(reach, HA_LOCAL_NEEDS_CLONE);
 	if (marked && text == NULL && fault.text[0] == '\0' && !ha_store_busy(reach->local.state))
-		ha_findings_add(findings, HA_FINDING_BAD, "pg_haops rejoin finishes it; so does a start of the server",
-						"a rewind or clone of this data directory was cut off");
+		ha_findings_add(findings, HA_FINDING_BAD, "run pg_haops rejoin, or start the server, to finish it",
+						"a rewind or clone of this data directory was interrupted");
 	if (text != NULL)
 		ha_findings_add(findings, HA_FINDING_BAD, "stop the server and run pg_haops rejoin --clone",
 						"this member needs a clone: %.300s", text);
 	free(text);
 	text = read_line(reach, HA_LOCAL_REJOIN_FAILED);
 	if (text != NULL)
-		ha_findings_add(
-			findings, HA_FINDING_BAD,
-			"remove the cause (a restart tries at once), or stop the server and run pg_haops rejoin --clone", "%.400s",
-			text + strspn(text, "0123456789 "));
+	{
+		/* The line has a count and the stored form of an event, which keeps the wording of an older release. */
+		HaEventRecord event = ha_event_from_text(HA_EVENT_KIND_SERVER, HA_SEVERITY_WARNING,
+												 text + strspn(text, "0123456789 "));
+
+		ha_findings_add(findings, HA_FINDING_BAD,
+						"fix the cause and restart the server to retry immediately, or stop the server and run "
+						"pg_haops rejoin --clone",
+						"%s", ha_event_message(&event, ha_command_language).text);
+	}
 	free(text);
 }
 
@@ -79,15 +86,15 @@ check_space(const char *path, const char *what, HaFindings *findings)
 	errno = 0;
 	bytes = ha_files_space(path);
 	if (bytes == 0 && errno != 0)
-		ha_findings_add(findings, HA_FINDING_WARN, NULL, "the space left for %s can't be read: %s", what,
+		ha_findings_add(findings, HA_FINDING_WARN, NULL, "could not determine the free space for %s: %s", what,
 						strerror(errno));
 	else if (bytes < SPACE_WARN_BYTES)
 		ha_findings_add(findings, HA_FINDING_WARN,
-						"free disk space: a full disk stops PostgreSQL, and a rewind needs space for the WAL that "
-						"it keeps",
-						"%llu MB are left for %s", (unsigned long long) (bytes >> 20), what);
+						"free some disk space: a full disk stops PostgreSQL, and a rewind needs space to save the "
+						"discarded WAL",
+						"%llu MB are free for %s", (unsigned long long) (bytes >> 20), what);
 	else
-		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%llu MB are left for %s", (unsigned long long) (bytes >> 20),
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%llu MB are free for %s", (unsigned long long) (bytes >> 20),
 						what);
 }
 
@@ -121,7 +128,7 @@ check_command_line(const HaReach *reach, HaFindings *findings)
 			continue;
 		ha_findings_add(findings, HA_FINDING_BAD,
 						"start the server without that option, and keep your settings in postgresql.conf",
-						"its command line overrides the %s of pg_haops", names[i]);
+						"the server's command line overrides %s, which pg_haops manages", names[i]);
 		return false;
 	}
 	return true;
@@ -135,12 +142,12 @@ check_library(const HaReach *reach, HaFindings *findings)
 	if (!check_command_line(reach, findings) || !value_of(reach, "shared_preload_libraries", value, findings))
 		return false;
 	if (strstr(value, "pg_haops") != NULL)
-		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "the library is preloaded");
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "pg_haops is in shared_preload_libraries");
 	else
 		ha_findings_add(findings, HA_FINDING_BAD,
 						"add pg_haops to the last line of postgresql.conf that sets shared_preload_libraries, and "
 						"restart",
-						"shared_preload_libraries does not hold pg_haops: nothing is fenced, and nobody fails over");
+						"pg_haops is not in shared_preload_libraries, so fencing and failover do not work");
 	return true;
 }
 
@@ -153,11 +160,12 @@ check_rewindable(const HaReach *reach, HaFindings *findings)
 	if (!ha_pgdata_control(reach->local.programs, reach->local.data, &control, &fault))
 		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
 	else if (control.checksums || control.wal_log_hints)
-		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "it can be rewound: %s",
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "this member can be rewound: %s",
 						control.checksums ? "data checksums are on" : "wal_log_hints is on");
 	else
 		ha_findings_add(findings, HA_FINDING_WARN, "set wal_log_hints = on, and restart",
-						"there are neither data checksums nor wal_log_hints: a diverged member must be cloned");
+						"data checksums and wal_log_hints are both off, so this member must be cloned if its WAL "
+						"diverges");
 }
 
 static void
@@ -196,12 +204,12 @@ check_archiving(const HaReach *reach, HaFindings *findings)
 		return;
 	if (strcmp(library, "pg_haops") != 0)
 		ha_findings_add(findings, HA_FINDING_WARN, "use archive_command instead of archive_library, if you can",
-						"WAL is archived without a look at the lease");
+						"archive_library does not check the lease, so a former leader could still archive WAL");
 	else if (!ha_pgdata_setting(reach->local.programs, reach->local.config, "pg_haops.archive_command", command,
 								&(HaFault){0}) ||
 			 command[0] == '\0')
 		ha_findings_add(findings, HA_FINDING_WARN, "set pg_haops.archive_command, or archive_mode = off",
-						"no WAL is archived, and all is kept: there is no command");
+						"no archive command is set, so WAL accumulates in pg_wal");
 }
 
 static void
@@ -218,8 +226,8 @@ check_settings(const HaReach *reach, HaFindings *findings)
 		ha_settings_check(&reach->local, self == NULL || self->priority > 0, &fault) &&
 		(!ha_login_uses_tls(&reach->contact.key) || ha_settings_check_tls(&reach->local, &fault)))
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL,
-						self == NULL || self->priority > 0 ? "its settings allow it to lead" :
-															 "its settings are those of a member");
+						self == NULL || self->priority > 0 ? "the settings allow this member to become the leader" :
+															 "the settings meet the requirements for a member");
 	else if (ha_settings_check_sockets(&reach->local, &(HaFault){0}))
 		ha_findings_add_fault(findings, HA_FINDING_WARN, &fault); /* what it prevents, the member tells itself */
 	if (!ha_settings_check_sockets(&reach->local, &fault))
@@ -230,11 +238,11 @@ check_settings(const HaReach *reach, HaFindings *findings)
 		ha_findings_add(findings, HA_FINDING_BAD, "set hot_standby = on and restart", "hot_standby is off");
 	if (value_of(reach, "max_slot_wal_keep_size", value, findings) && strcmp(value, "-1") == 0)
 		ha_findings_add(findings, HA_FINDING_WARN, "set max_slot_wal_keep_size to what the disk can spare",
-						"max_slot_wal_keep_size is unlimited: a member that stays away fills the disk with WAL");
+						"max_slot_wal_keep_size is unlimited: while a member is down, WAL can fill the disk");
 	if (self != NULL && ha_pgdata_setting_number(reach->local.programs, reach->local.config, "port", &port, &fault) &&
 		port != self->sql_port)
 		ha_findings_add(findings, HA_FINDING_BAD, "set port to the value in the cluster's configuration",
-						"its port is %ld, but the cluster knows %u", port, self->sql_port);
+						"port is %ld, but the cluster configuration has %u for this member", port, self->sql_port);
 	if (!ha_login_uses_tls(&reach->contact.key))
 		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "replication is not encrypted, as chosen by create --no-tls");
 	check_archiving(reach, findings);
@@ -247,7 +255,7 @@ check_settings(const HaReach *reach, HaFindings *findings)
 static void
 check_supervisor(const HaReach *reach, HaFindings *findings)
 {
-	static const char remedy[] = "put Restart=on-failure into a drop-in of the unit: systemctl edit";
+	static const char remedy[] = "add Restart=on-failure to the unit with systemctl edit";
 	HaPostmaster postmaster;
 	HaSystemdUnit unit;
 	char way_out[64];
@@ -256,27 +264,25 @@ check_supervisor(const HaReach *reach, HaFindings *findings)
 	ha_pgdata_postmaster(reach->local.data, &postmaster);
 	if (!postmaster.alive && ha_pgdata_in_use(reach->local.data, &left))
 	{
-		snprintf(way_out, sizeof(way_out), "end it (kill %d), and start the server", (int) left);
+		snprintf(way_out, sizeof(way_out), "terminate the process (kill %d), and start the server", (int) left);
 		ha_findings_add(findings, HA_FINDING_BAD, way_out,
-						"process %d has outlived the server of this member: it can't be started", (int) left);
+						"process %d is left from this member's stopped server, and prevents its start", (int) left);
 	}
 	else if (!postmaster.alive)
 		ha_findings_add(findings, HA_FINDING_BAD,
-						"start it; if it has ended by itself, or does not start, its log says why",
-						"the server of this member does not run");
+						"start the server; if it stopped unexpectedly or does not start, see its log",
+						"the server of this member is not running");
 	else if (!ha_systemd_unit_find(postmaster.pid, &unit))
 		ha_findings_add(findings, HA_FINDING_WARN,
-						"let systemd (Restart=on-failure) or a container's restart policy restart the server",
-						"nothing is known to start the server again when it was killed");
+						"install a unit with pg_haops service, or set a restart policy for the container",
+						"no service manager restarts this server after a crash");
 	else if (ha_systemd_unit_prevents_rejoin(&unit))
-		ha_findings_add(findings, HA_FINDING_BAD, remedy, "%s leaves the server down after a switchover or failover",
-						unit.name);
+		ha_findings_add(findings, HA_FINDING_BAD, remedy,
+						"%s would not restart the server after a switchover or failover", unit.name);
 	else if (strcmp(unit.restart, "no") == 0)
-		ha_findings_add(findings, HA_FINDING_WARN, remedy, "%s does not start the server again when it was killed",
-						unit.name);
+		ha_findings_add(findings, HA_FINDING_WARN, remedy, "%s does not restart the server after a crash", unit.name);
 	else
-		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s starts the server again: Restart=%s", unit.name,
-						unit.restart);
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s restarts the server: Restart=%s", unit.name, unit.restart);
 }
 
 /* Such as root's copy of a configuration file, or lost+found. The folders of databases are PostgreSQL's alone. */
@@ -295,8 +301,9 @@ check_readable(const HaReach *reach, HaFindings *findings)
 		for (size_t k = 0; k < found.gl_pathc; k++)
 		{
 			if (access(found.gl_pathv[k], R_OK) != 0 && errno == EACCES)
-				ha_findings_add(findings, HA_FINDING_BAD, "remove it, or give it to the server's user",
-								"\"%s\" can't be read: no member could be rewound from this one", found.gl_pathv[k]);
+				ha_findings_add(findings, HA_FINDING_BAD, "remove the file, or make the server's user its owner",
+								"\"%s\" is not readable, so pg_rewind would fail with this member as its source",
+								found.gl_pathv[k]);
 		}
 		globfree(&found);
 	}
@@ -319,7 +326,7 @@ ha_doctor_local(HaReach *reach, HaFindings *findings)
 	check_readable(reach, findings);
 	if (!ha_aside_possible(reach->local.data, &fault))
 	{
-		ha_fault_prefix(&fault, "this member could not be rewound or cloned: ");
+		ha_fault_prefix(&fault, "a rewind or clone of this member would fail: ");
 		ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
 	}
 	check_space(reach->local.data, "the data directory", findings);

@@ -38,28 +38,30 @@
 	" '[\", ]+') s WHERE s <> '' AND NOT (pg_is_in_recovery() AND s ~ '^pg_haops')" \
 	" AND s NOT IN (SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'physical')"
 
-/* An answer that is not empty is a warning: the member's name, `words`, and the answer. */
+/* An answer that is not empty is a warning. `words` is a format for the member's name and the answer. */
 static const struct
 {
 	const char *query;
 	const char *words;
 	const char *remedy;
 } questions[] = {
-	{HA_BRING_PENDING_SQL, "needs a restart for", "pg_haops restart --rolling --pending"},
-	{COLLATION_SQL, "may sort text otherwise than the indexes of the database",
-	 "queries there may miss rows: see \"Operating system upgrade\" in docs/upgrade.md"},
-	{UNARCHIVED_SQL, "fails to archive",
+	{HA_BRING_PENDING_SQL, "%s needs a restart to apply %s", "run pg_haops restart --rolling --pending"},
+	{COLLATION_SQL, "the collation version on %s differs from the one that built the indexes of database %s",
+	 "queries on that server may miss rows; see \"Operating system upgrade\" in docs/upgrade.md"},
+	{UNARCHIVED_SQL, "%s fails to archive %s",
 	 "check the server log; if the archive has a file of that name, compare the two and move the archived one away"},
 	{"SELECT name FROM pg_settings WHERE name = 'archive_cleanup_command' AND setting <> ''",
-	 "removes WAL from the archive as a standby, by", "remove that setting if your backups need that archive"},
+	 "as a standby, %s removes WAL from the archive, because %s is set",
+	 "remove that setting if your backups need that archive"},
 	{"SELECT name FROM pg_settings WHERE name = 'default_transaction_read_only' AND reset_val = 'on'"
 	 " AND NOT pg_is_in_recovery()",
-	 "leads, but refuses the writes of clients, by", "turn it off, unless the cluster is meant to be read only"},
-	{IDLE_SLOTS_SQL, "keeps WAL for slots that nobody reads now:",
-	 "if one is left from repmgr, Patroni or a server that is gone: pg_drop_replication_slot() on the leader"},
-	{MISSING_SLOTS_SQL, "has slots in synchronized_standby_slots that do not exist:",
+	 "the leader %s refuses writes, because %s is on", "turn it off, unless the cluster is meant to be read only"},
+	{IDLE_SLOTS_SQL, "%s retains WAL for inactive replication slots: %s",
+	 "if a slot is left from repmgr, Patroni or a removed server, drop it with pg_drop_replication_slot() on the "
+	 "leader"},
+	{MISSING_SLOTS_SQL, "%s has slots in synchronized_standby_slots that do not exist: %s",
 	 "remove them from that setting: consumers of logical failover slots would wait for them forever"},
-	{HA_UNLOGGED_DATABASES_SQL, "has unlogged tables or sequences in the database",
+	{HA_UNLOGGED_DATABASES_SQL, "%s has unlogged tables or sequences in database %s",
 	 "make them LOGGED if their data must survive: " HA_UNLOGGED_WARNING},
 };
 
@@ -75,8 +77,8 @@ ask_questions(HaReach *reach, const HaMember *member, HaFindings *findings)
 		PQclear(result);
 		ha_databases_clean(answer.text);
 		if (answer.text[0] != '\0')
-			ha_findings_add(findings, HA_FINDING_WARN, questions[i].remedy, "%s %s %s", member->name,
-							questions[i].words, answer.text);
+			ha_findings_add(findings, HA_FINDING_WARN, questions[i].remedy, questions[i].words, member->name,
+							answer.text);
 	}
 }
 
@@ -95,9 +97,11 @@ ha_doctor_server(HaReach *reach, const HaMember *member, bool answered, HaFindin
 	{
 		if (ha_foreign_says(fault.text, HA_FOREIGN_BAD_CERTIFICATE) || ha_foreign_says(fault.text, HA_FOREIGN_NO_SSL))
 			ha_findings_add(findings, HA_FINDING_BAD,
-							"if it is a copy, it may take writes: stop it now, and join it again; else look for the "
-							"lines of pg_haops in its postgresql.conf, and restart it; do not promote it",
-							"at the address of %s a PostgreSQL runs without pg_haops, or without the cluster's key",
+							"if that server is a restored copy, it may accept writes: stop it now, and join it "
+							"again; otherwise check the lines of pg_haops in its postgresql.conf, and restart it; "
+							"do not promote it",
+							"the PostgreSQL server at the address of %s runs without pg_haops, or without the "
+							"cluster's key",
 							member->name);
 		return;
 	}
@@ -108,13 +112,13 @@ ha_doctor_server(HaReach *reach, const HaMember *member, bool answered, HaFindin
 	}
 	if (ok)
 	{
-		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "%s lets the replication role in from here; PostgreSQL %.40s",
+		ha_findings_add(findings, HA_FINDING_GOOD, NULL, "replication login to %s works; PostgreSQL %.40s",
 						member->name, text);
 		ask_questions(reach, member, findings);
 		return;
 	}
 	ha_login_hint(&fault, member->sql_port);
-	ha_fault_prefix(&fault, "the PostgreSQL of %s does not let the replication role in from here: ", member->name);
+	ha_fault_prefix(&fault, "replication login to %s failed: ", member->name);
 	ha_findings_add_fault(findings, HA_FINDING_BAD, &fault);
 }
 
@@ -138,6 +142,7 @@ ha_doctor_health_checks(HaReach *reach, const HaConfig *config, HaSet answered, 
 	}
 	for (; serves != NULL && lacking != 0; lacking &= lacking - 1)
 		ha_findings_add(findings, HA_FINDING_WARN, "set pg_haops.web_address in its postgresql.conf",
-						"%s answers no health checks, unlike %s: a proxy would not find it as the leader",
+						"%s does not serve health checks, but %s does: after a failover, a proxy would not find "
+						"the new leader",
 						ha_config_member(config, ha_set_first(lacking))->name, serves->name);
 }

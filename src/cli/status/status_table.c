@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cli/status/status_view.h"
+#include "status/pure/glossary.h"
 
 #define CELL_SIZE 96
 
@@ -31,14 +32,16 @@ typedef enum Column
 
 static const struct
 {
-	const char *title;
+	const char *title[HA_LANGUAGE_COUNT];
 	bool right; /* aligned so */
 	bool wide;	/* only with --wide */
-} columns[COLUMNS] = {{"member", false, false}, {"role", false, false}, {"state", false, false},
-					  {"timeline", true, true}, {"lsn", false, true},	{"lag", true, false},
-					  {"replay", true, false},	{"sync", false, false}, {"priority", true, true},
-					  {"tags", false, true},	{"seen", true, false},	{"address", false, false},
-					  {"peer", false, true}};
+} columns[COLUMNS] = {{{"member", "成员"}, false, false},	  {{"role", "角色"}, false, false},
+					  {{"state", "状态"}, false, false},	  {{"timeline", "时间线"}, true, true},
+					  {{"lsn", "LSN"}, false, true},		  {{"lag", "延迟"}, true, false},
+					  {{"replay", "回放延迟"}, true, false},  {{"sync", "同步"}, false, false},
+					  {{"priority", "优先级"}, true, true},	  {{"tags", "标签"}, false, true},
+					  {{"seen", "上次应答"}, true, false},	  {{"address", "地址"}, false, false},
+					  {{"peer", "成员通信地址"}, false, true}};
 
 const char *
 ha_status_colour(HaStatusColour colour)
@@ -75,53 +78,73 @@ ms_text(int64_t ms, char text[32])
 		snprintf(text, 32, "%" PRId64 " s", ms / 1000);
 }
 
-static void
-show_head(const HaStatusView *view)
+static HaTranslated
+leader_text(const HaStatusView *view)
 {
 	const HaConfig *config = &view->told.config;
 	const char *leader = ha_members_name(&view->told, view->told.leader);
 	char lease[32];
 
-	printf("cluster ");
-	for (int i = 0; i < 4 && !ha_name_valid(view->told.cluster_name); i++)
-		printf("%02x", view->told.cluster.byte[i]);
-	printf("%s", ha_name_valid(view->told.cluster_name) ? view->told.cluster_name : "");
 	ms_text(view->told.lease_left_us / HA_US_PER_MS, lease);
 	if (!view->has_leader && view->versions.incompatible != 0)
-		printf(", term %" PRIu64 ": INCOMPATIBLE VERSIONS, the leader is unknown", view->told.term);
-	else if (!view->has_leader && config->paused)
-		printf(", term %" PRIu64 ": NO LEADER takes writes; automatic failover is PAUSED, only %s may lead",
-			   view->told.term, ha_members_name(&view->told, config->leader));
-	else if (!view->has_leader)
-		printf(", term %" PRIu64 ": NO LEADER takes writes at the moment", view->told.term);
-	else if (config->paused)
-		printf(", term %" PRIu64 ": %s leads; automatic failover is PAUSED", view->told.term, leader);
-	else
-		printf(", term %" PRIu64 ": %s leads, lease %s", view->told.term, leader, lease);
-	if (config->rule.sync)
-		printf("; commits wait for %u of %d\n", config->rule.k,
-			   ha_set_count(config->rule.sync_set & ~ha_set_of(view->told.leader)));
-	else
-		printf("; asynchronous\n");
+		return ha_command_text("INCOMPATIBLE VERSIONS, the leader is unknown");
+	if (!view->has_leader && config->paused)
+		return ha_command_text("NO LEADER accepts writes; automatic failover is PAUSED, so only %s can be the leader",
+							   ha_members_name(&view->told, config->leader));
+	if (!view->has_leader)
+		return ha_command_text("NO LEADER accepts writes at the moment");
+	if (config->paused)
+		return ha_command_text("%s leads; automatic failover is PAUSED", leader);
+	return ha_command_text("%s leads, lease %s", leader, lease);
+}
+
+static HaTranslated
+sync_text(const HaStatusView *view)
+{
+	const HaSyncRule *rule = &view->told.config.rule;
+	int standbys = ha_set_count(rule->sync_set & ~ha_set_of(view->told.leader));
+
+	if (!rule->sync)
+		return ha_command_text("asynchronous");
+	if (rule->k == 0)
+		return ha_command_text("no synchronous standby: commits do not wait for replication");
+	return ha_command_text(standbys == 1 ? "commits wait for %u of %d standby" : "commits wait for %u of %d standbys",
+						   rule->k, standbys);
+}
+
+static void
+show_head(const HaStatusView *view)
+{
+	const uint8_t *id = view->told.cluster.byte;
+	HaPath name = ha_name_valid(view->told.cluster_name) ? ha_path("%s", view->told.cluster_name) :
+														   ha_path("%02x%02x%02x%02x", id[0], id[1], id[2], id[3]);
+
+	printf(ha_command_language == HA_LANGUAGE_ZH ? "集群 %s，任期 %" PRIu64 "：%s；%s\n" :
+												   "cluster %s, term %" PRIu64 ": %s; %s\n",
+		   name.text, view->told.term, leader_text(view).text, sync_text(view).text);
 }
 
 static void
 fill_row(const HaStatusView *view, const HaMember *member, char cell[COLUMNS][CELL_SIZE])
 {
 	static const char *const tags[] = {"-", "never-synchronous", "clone-from", "never-synchronous,clone-from"};
+	static const char *const no_vote[] = {", no vote", "，无投票权"};
+	static const char *const never[] = {"never", "从不同步"};
 	HaMemberRow row = ha_members_row(&view->told, member);
 
 	snprintf(cell[MEMBER], CELL_SIZE, "%s", member->name);
-	snprintf(cell[ROLE], CELL_SIZE, "%s%s", row.role, row.no_vote ? ", no vote" : "");
-	snprintf(cell[STATE], CELL_SIZE, "%s", ha_state_name(row.state, HA_LANGUAGE_EN));
+	snprintf(cell[ROLE], CELL_SIZE, "%s%s", ha_glossary_translate(row.role, ha_command_language),
+			 row.no_vote ? no_vote[ha_command_language] : "");
+	snprintf(cell[STATE], CELL_SIZE, "%s", ha_state_name(row.state, ha_command_language));
 	snprintf(cell[TIMELINE], CELL_SIZE, row.tli != 0 ? "%u" : "-", row.tli);
 	ha_status_lsn_text(row.lsn, cell[LSN]);
 	ha_status_bytes_text(member->id == view->told.leader ? -1 : row.lag_bytes, cell[LAG]);
 	ha_status_bytes_text(member->id == view->told.leader ? -1 : row.replay_lag_bytes, cell[REPLAY]);
 	snprintf(cell[SYNC], CELL_SIZE, "%s",
-			 row.sync == NULL										   ? "-" :
-				 (member->flags & HA_MEMBER_NEVER_SYNC) && !row.quorum ? "never" :
-																		 row.sync);
+			 row.sync == NULL ? "-" :
+				 (member->flags & HA_MEMBER_NEVER_SYNC) && !row.quorum ?
+								never[ha_command_language] :
+								ha_glossary_translate(row.sync, ha_command_language));
 	snprintf(cell[PRIORITY], CELL_SIZE, member->flags & HA_MEMBER_DATA ? "%u" : "-", member->priority);
 	snprintf(cell[TAGS], CELL_SIZE, "%s", tags[(member->flags & HA_MEMBER_TAGS) / HA_MEMBER_NEVER_SYNC]);
 	ms_text(member->id == view->told.id ? -1 : row.seen_ms, cell[SEEN]);
@@ -138,13 +161,17 @@ ha_status_show_members(const HaStatusView *view, bool wide)
 
 	show_head(view);
 	for (int c = 0; c < COLUMNS; c++)
-		snprintf(cell[0][c], CELL_SIZE, "%s", columns[c].title);
+		snprintf(cell[0][c], CELL_SIZE, "%s", columns[c].title[ha_command_language]);
 	for (uint32_t r = 0; r <= config->member_count; r++)
 	{
 		if (r > 0)
 			fill_row(view, &config->member[r - 1], cell[r]);
 		for (int c = 0; c < (wide ? PEER : ADDRESS); c++)
-			width[c] = (int) strlen(cell[r][c]) > width[c] ? (int) strlen(cell[r][c]) : width[c];
+		{
+			int needed = ha_command_columns(cell[r][c], strlen(cell[r][c]));
+
+			width[c] = needed > width[c] ? needed : width[c];
+		}
 	}
 	for (uint32_t r = 0; r <= config->member_count; r++)
 	{
@@ -154,8 +181,10 @@ ha_status_show_members(const HaStatusView *view, bool wide)
 
 		for (int c = 0; c < COLUMNS; c++)
 		{
+			int field = width[c] == 0 ? 0 : ha_command_field_width(cell[r][c], width[c]);
+
 			if (wide || !columns[c].wide)
-				printf("  %s%*s%s", c == STATE ? ha_status_colour(state) : "", columns[c].right ? width[c] : -width[c],
+				printf("  %s%*s%s", c == STATE ? ha_status_colour(state) : "", columns[c].right ? field : -field,
 					   cell[r][c], c == STATE ? ha_status_colour(HA_STATUS_PLAIN) : "");
 		}
 		putchar('\n');

@@ -3,7 +3,6 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <string.h>
 
 #include "cli/status/status_view.h"
 

@@ -39,6 +39,7 @@ ha_clone_hear(void *self, const char *line)
 	char *rest;
 	uint64_t done = strtoull(line, &rest, 10) * 1024; /* "123/4567 kB (2%)" */
 	uint64_t all = *rest == '/' ? strtoull(rest + 1, NULL, 10) * 1024 : 0;
+	uint64_t speed;
 	char text[128];
 
 	if (percent < 0 || progress->teller.tell == NULL || progress->told == 100 ||
@@ -46,10 +47,13 @@ ha_clone_hear(void *self, const char *line)
 		return;
 	progress->told = percent;
 	progress->told_us = now_us;
-	snprintf(text, sizeof(text), "copied %d %% of %s, %s/s", percent, ha_moment_size(all).text,
-			 ha_moment_size((uint64_t) ((double) done * 1e6 / took_us)).text);
+	speed = (uint64_t) ((double) done * 1e6 / took_us);
 	if (percent > 0 && done > 0 && done < all)
-		snprintf(text + strlen(text), sizeof(text) - strlen(text), ", %s left",
+		snprintf(text, sizeof(text), "copied %d %% of %s, %s/s, %s left", percent, ha_moment_size(all).text,
+				 ha_moment_size(speed).text,
 				 ha_moment_length((HaUs) (took_us * (double) (all - done) / (double) done)).text);
+	else
+		snprintf(text, sizeof(text), "copied %d %% of %s, %s/s", percent, ha_moment_size(all).text,
+				 ha_moment_size(speed).text);
 	progress->teller.tell(progress->teller.self, text);
 }

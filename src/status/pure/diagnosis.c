@@ -2,6 +2,7 @@
  * diagnosis.c: see diagnosis.h.
  */
 #include "status/pure/diagnosis.h"
+#include "status/pure/translation.h"
 
 static const struct
 {
@@ -22,15 +23,16 @@ static Phrase separator = {"; ", "；"};
 static Phrase colon = {": ", "："};
 static Phrase no_vote = {", and it does not vote", "，且不参与投票"};
 static Phrase no_answer = {", and does not answer", "，它没有应答"};
-static Phrase sole_holder = {"; it alone holds its last commits", "；只有它持有最后的提交"};
-static Phrase not_elected = {"nobody is elected yet", "尚未选出主库"};
+static Phrase sole_holder = {"; no other member has its last commits", "；其他成员都没有它最后提交的事务"};
+static Phrase not_elected = {"no leader has been elected yet", "尚未选出主库"};
 static Phrase priority_zero = {"it has priority 0", "其优先级为 0"};
-static Phrase stop_it = {"or stop its server, so that another one can be elected", "或停止其服务器，以便选出新主库"};
-static Phrase may_write = {"it may take writes meanwhile, which no other member has",
+static Phrase stop_it = {"or stop that server, so that another member can be elected",
+						 "或停止其服务器，以便选出新主库"};
+static Phrase may_write = {"until then it may accept writes that no other member receives",
 						   "在此期间它可能接受写入，而其他成员没有这些数据"};
 static Phrase fix_it = {"fix it on that member", "请在该成员上修复"};
 static Phrase start_it = {"start its server, or check the network", "启动其服务器，或检查网络"};
-static Phrase copy_waits = {"no copy goes on without a leader: get one elected first",
+static Phrase copy_waits = {"the copy cannot continue without a leader: first bring up enough members to elect one",
 							"没有主库时无法复制数据：请先选出主库"};
 
 typedef struct Context
@@ -118,7 +120,7 @@ check_readiness(const Context *c)
 		if (well) /* a single server */
 			summary->severity = HA_SEVERITY_WARNING;
 	}
-	if (readiness == HA_READINESS_NO_MAJORITY && ha_set_count(ha_config_wanted_voters(config)) == 2)
+	if (readiness == HA_READINESS_TWO_VOTERS && ha_set_count(ha_config_wanted_voters(config)) == 2)
 		add(c, PROBLEM(c, TWO_MEMBERS, NULL));
 	if (readiness == HA_READINESS_NO_STANDBY && without_vote != 0 && !ha_config_manual(config))
 		add(c, PROBLEM(c, STANDBY_WITHOUT_VOTE, name_of(c, ha_set_first(without_vote))));
@@ -291,9 +293,11 @@ check_etcd_of(const Context *c, HaId id, HaId arbiter)
 	if (own == NULL && !ha_set_has(c->status->reaches, arbiter) && c->status->etcd_problem[0] != '\0')
 		cause = c->status->etcd_problem;
 	if (told || (own != NULL && !ha_set_has(own->reaches, arbiter)))
-		add(c, PROBLEM(c, ETCD_UNUSABLE, name_of(c, id), cause[0] != '\0' ? colon[c->language] : "", cause));
+		add(c,
+			PROBLEM(c, ETCD_UNUSABLE, name_of(c, id), cause[0] != '\0' ? colon[c->language] : "",
+					ha_translated(cause, c->language).text));
 	else if (own != NULL && cause[0] != '\0')
-		add(c, PROBLEM(c, ETCD_FILLING, cause));
+		add(c, PROBLEM(c, ETCD_FILLING, ha_translated(cause, c->language).text));
 }
 
 /* ---- Members ---- */

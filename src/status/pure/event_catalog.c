@@ -6,7 +6,9 @@
 
 #include "status/pure/blocks.h"
 #include "status/pure/event_catalog.h"
+#include "status/pure/event_stored.h"
 #include "status/pure/readiness.h"
+#include "status/pure/translation.h"
 
 /* The detail of HA_EV_ROLE is role * TRIGGERS_MAX + trigger. */
 #define TRIGGERS_MAX 32
@@ -32,9 +34,9 @@ static const char *
 stall_text(uint32_t detail, HaLanguage language)
 {
 	static const char *const text[][HA_LANGUAGE_COUNT] = {
-		{"the write-ahead log can't be written", "无法写入 WAL"},
-		{"the postmaster is stopped", "postmaster 进程被挂起"},
-		{"the log can't be written", "无法写入日志"},
+		{"WAL cannot be written", "无法写入 WAL"},
+		{"the postmaster is suspended", "postmaster 进程被挂起"},
+		{"the server log cannot be written", "无法写入日志"},
 		{"a volume with data files does not answer", "数据文件所在的卷无响应"},
 	};
 
@@ -46,9 +48,9 @@ static const char *
 kept_text(uint32_t detail, HaLanguage language)
 {
 	static const char *const text[][HA_LANGUAGE_COUNT] = {
-		{"there was no room to keep it", "空间不足，未能保留"},
-		{"it is kept in lost/$6 of the state directory", "已保留在状态目录的 lost/%6"},
-		{"it is kept in %6", "已保留在 %6"},
+		{"there was not enough disk space to save a copy", "空间不足，未能保留"},
+		{"a copy was saved in lost/$6 of the state directory", "已保留在状态目录的 lost/%6"},
+		{"a copy was saved in %6", "已保留在 %6"},
 	};
 
 	return detail <= HA_WAL_KEPT_AT_PATH ? text[detail][language] : NULL;
@@ -71,12 +73,17 @@ ha_event_type(uint32_t code)
 
 /* ---- Patterns ---- */
 
+/* Returns NULL for a detail that has no text. */
+static const char *
+detail_text(const HaEventType *type, uint32_t detail, HaLanguage language)
+{
+	return type->detail != NULL ? type->detail(detail, language) : "";
+}
+
 /* Copies a text of the type, with the detail in place of %d, and without the bar. */
 static bool
-resolve(const HaEventType *type, const char *from, uint32_t detail, HaLanguage language, bool brief,
-		HaEventText *pattern)
+resolve(const char *from, const char *inserted, bool brief, HaEventText *pattern)
 {
-	const char *inserted = type->detail != NULL ? type->detail(detail, language) : "";
 	size_t used = 0;
 
 	if (from == NULL || inserted == NULL)
@@ -101,7 +108,8 @@ ha_event_stored_pattern(uint32_t code, uint32_t detail, HaEventText *pattern)
 {
 	const HaEventType *type = ha_event_type(code);
 
-	return resolve(type, type->stored != NULL ? type->stored : type->english, detail, HA_LANGUAGE_EN, false, pattern);
+	return resolve(type->stored != NULL ? type->stored : type->english,
+				   ha_event_stored_detail(detail_text(type, detail, HA_LANGUAGE_EN)), false, pattern);
 }
 
 void
@@ -281,6 +289,28 @@ ha_event_number(const HaEventRecord *record, int position)
 	return number;
 }
 
+/* A rejoin cuts its reason at this length, so that the end of its event's text fits. */
+#define CUT_LENGTH_MIN 160
+
+/* Only an argument that is free text can be a message of ours. A hook's output is the user's own text. */
+static HaEventText
+translated_arg(const HaEventRecord *record, int position, HaLanguage language)
+{
+	const char *english = ha_event_type(record->code)->english;
+	const char placeholder[] = {'%', (char) ('0' + position), '\0'};
+	const char *found = english != NULL ? strstr(english, placeholder) : NULL;
+	HaEventArg arg = record->arg[position - 1];
+	HaEventText value = ha_event_arg(record, position);
+	HaEventText translated;
+	HaText text = ha_text(translated.text, sizeof(translated.text));
+
+	if (language == HA_LANGUAGE_EN || found == NULL || found[2] == '"' || record->kind == HA_EVENT_KIND_HOOK)
+		return value;
+	ha_translate(&text, value.text, language,
+				 arg.length >= CUT_LENGTH_MIN || arg.start + arg.length == HA_EVENT_TEXT_SIZE - 1);
+	return translated;
+}
+
 static HaEventText
 format(const HaEventRecord *record, HaLanguage language, bool brief)
 {
@@ -290,14 +320,14 @@ format(const HaEventRecord *record, HaLanguage language, bool brief)
 	HaEventText pattern;
 	HaEventText value[HA_EVENT_ARGS_MAX];
 	const char *args[HA_EVENT_ARGS_MAX];
-	HaText text = ha_text(message.text, chinese ? sizeof(message.text) : HA_EVENT_TEXT_SIZE);
+	HaText text = ha_text(message.text, sizeof(message.text));
 
 	for (int i = 0; i < HA_EVENT_ARGS_MAX; i++)
 	{
-		value[i] = ha_event_arg(record, i + 1);
+		value[i] = translated_arg(record, i + 1, language);
 		args[i] = value[i].text;
 	}
-	if (resolve(type, chinese ? type->chinese : type->english, record->detail, language, brief, &pattern))
+	if (resolve(chinese ? type->chinese : type->english, detail_text(type, record->detail, language), brief, &pattern))
 		ha_pattern_expand(&text, pattern.text, args);
 	else if (brief && record->kind == HA_EVENT_KIND_HOOK) /* nobody knows where its output begins */
 		ha_text_add(&text, chinese ? "见 haops.events" : "see haops.events");

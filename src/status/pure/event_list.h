@@ -17,26 +17,30 @@
 
 #define HA_EVENT_LIST(X) \
 	X(ROLE, HA_NOTE_ROLE, INFO, "%d", "%d", .detail = transition_text) \
-	X(LEADER_FOUND, HA_NOTE_LEADER_FOUND, INFO, "member $1 leads in term #2", "成员 %1 在任期 %2 担任主库") \
-	X(LEADER_LOST, HA_NOTE_LEADER_LOST, WARNING, "the leader $1 has not been heard for one election timeout", \
-	  "主库 %1 在一个选举超时内没有应答") \
+	X(LEADER_FOUND, HA_NOTE_LEADER_FOUND, INFO, "member $1 is the leader in term #2", "成员 %1 在任期 %2 担任主库", \
+	  .stored = "member $1 leads in term #2") \
+	X(LEADER_LOST, HA_NOTE_LEADER_LOST, WARNING, "no heartbeat from the leader $1 for one election timeout", \
+	  "主库 %1 在一个选举超时内没有应答", .stored = "the leader $1 has not been heard for one election timeout") \
 	X(ELECTED, HA_NOTE_ELECTED, INFO, "this member was elected in term #2 at $3", "本节点在任期 %2 当选，位置 %3") \
 	X(PROMOTED, HA_NOTE_PROMOTED, WARNING, "this member's PostgreSQL was promoted in term #2 at $3, timeline #4", \
 	  "本节点的 PostgreSQL 已在任期 %2 提升为主库，位置 %3，时间线 %4") \
-	X(OPENED, HA_NOTE_OPENED, INFO, "this member takes writes as the leader of term #2", \
-	  "本节点作为任期 %2 的主库开始接受写入") \
+	X(OPENED, HA_NOTE_OPENED, INFO, "this member accepts writes as the leader of term #2", \
+	  "本节点作为任期 %2 的主库开始接受写入", .stored = "this member takes writes as the leader of term #2") \
 	X(FENCED, HA_NOTE_FENCED, CRITICAL, "the lease has expired: commits are refused until a majority answers", \
 	  "租约已过期：在多数成员应答之前拒绝提交") \
 	X(UNFENCED, HA_NOTE_UNFENCED, INFO, "a majority answers again: commits are acknowledged", \
 	  "多数成员重新应答：恢复确认提交") \
-	X(DEPOSED, HA_NOTE_DEPOSED, WARNING, "a higher term has begun: this member no longer leads term #2", \
-	  "更高的任期已开始：本节点不再是任期 %2 的主库") \
+	X(DEPOSED, HA_NOTE_DEPOSED, WARNING, \
+	  "a higher term has begun: this member, the leader of term #2, has been replaced", \
+	  "更高的任期已开始：本节点不再是任期 %2 的主库", \
+	  .stored = "a higher term has begun: this member no longer leads term #2") \
 	X(RESIGNED, HA_NOTE_RESIGNED, WARNING, "the leader $1 resigned in term #2 at $3", \
 	  "主库 %1 已在任期 %2 卸任，位置 %3") \
 	X(JOINED, HA_NOTE_JOINED, INFO, "this member follows $1 in term #2 from $3", "本节点在任期 %2 从 %3 开始跟随 %1") \
 	X(DIVERGED, HA_NOTE_DIVERGED, WARNING, \
-	  "this member's WAL after $3 differs from that of the leader of term #2: it is rewound", \
-	  "本节点 %3 之后的 WAL 与任期 %2 的主库不同：将被回退") \
+	  "this member's WAL after $3 differs from that of the leader of term #2; starting a rewind", \
+	  "本节点 %3 之后的 WAL 与任期 %2 的主库不同：将被回退", \
+	  .stored = "this member's WAL after $3 differs from that of the leader of term #2: it is rewound") \
 	X(MUST_CLONE, HA_NOTE_MUST_CLONE, CRITICAL, \
 	  "this member's WAL has no common history with that of the leader of term #2: it must be cloned", \
 	  "本节点的 WAL 与任期 %2 的主库没有共同历史：必须重新克隆") \
@@ -47,10 +51,12 @@
 	X(MEMBER_ADDED, HA_NOTE_MEMBER_ADDED, INFO, "member $1 was added", "已添加成员 %1") \
 	X(MEMBER_DROPPED, HA_NOTE_MEMBER_DROPPED, WARNING, "member $1 was removed from the cluster", \
 	  "成员 %1 已从集群移除") \
-	X(SYNC_CHANGED, HA_NOTE_SYNC_CHANGED, INFO, "commits wait for #4 members from now on", "此后提交需等待 %4 个成员") \
+	X(SYNC_CHANGED, HA_NOTE_SYNC_CHANGED, INFO, "commits now wait for #4 synchronous standby(s)", \
+	  "此后提交需等待 %4 个同步备库", .stored = "commits wait for #4 members from now on") \
 	X(SYNC_DEGRADED, HA_NOTE_SYNC_DEGRADED, WARNING, \
-	  "too few synchronous standbys are available: commits wait for #4 members from now on", \
-	  "可用的同步备库不足：此后提交需等待 %4 个成员") \
+	  "too few synchronous standbys are available: commits now wait for #4 standby(s)", \
+	  "可用的同步备库不足：此后提交只等待 %4 个备库", \
+	  .stored = "too few synchronous standbys are available: commits wait for #4 members from now on") \
 	X(PAUSED, HA_NOTE_PAUSED, WARNING, "automatic failover is paused", "自动切换已暂停") \
 	X(RESUMED, HA_NOTE_RESUMED, INFO, "automatic failover is on again", "自动切换已恢复") \
 	X(HANDING_OVER, HA_NOTE_HANDING_OVER, INFO, "a switchover to $1 has begun", "开始计划切换到 %1", .restarts = true) \
@@ -68,17 +74,22 @@
 	  .title = {"%o was not promoted in time", "%o 未能及时提升为主库"}, \
 	  .stored = "this member's PostgreSQL was not promoted in time, and its log tells why: others may lead instead") \
 	X(WENT_BACK, HA_NOTE_WENT_BACK, CRITICAL, \
-	  "member $1 came back with an older state than it had: its messages are ignored", \
-	  "成员 %1 恢复后的状态比之前更旧：其消息将被忽略", \
-	  .title = {"%m came back with an older state, and is ignored", "%m 的状态发生了回退，已被忽略"}) \
+	  "member $1 returned with an older state file than before, as after a restored snapshot: its messages are " \
+	  "ignored", \
+	  "成员 %1 重新上线后，状态文件比之前更旧（例如还原了快照）：其消息将被忽略", \
+	  .title = {"%m returned with an outdated state file, and is ignored", "%m 的状态发生了回退，已被忽略"}, \
+	  .stored = "member $1 came back with an older state than it had: its messages are ignored") \
 	X(STRANGER, HA_NOTE_STRANGER, WARNING, \
-	  "a server that says it is $1 has another identity: its messages are ignored until it joins", \
-	  "自称 %1 的服务器身份不符：在它加入集群之前，其消息将被忽略") \
+	  "a server claims to be member $1, but has a different identity: its messages are ignored until it joins", \
+	  "自称 %1 的服务器身份不符：在它加入集群之前，其消息将被忽略", \
+	  .stored = "a server that says it is $1 has another identity: its messages are ignored until it joins") \
 	X(NOT_ADOPTED, HA_NOTE_NOT_ADOPTED, CRITICAL, \
-	  "the configuration does not name this member: it takes no part until it joins", \
-	  "集群配置中没有本节点：加入之前不参与集群") \
-	X(ROGUE, HA_NOTE_ROGUE, CRITICAL, "PostgreSQL was promoted by hand, not by an election: it is rewound", \
-	  "PostgreSQL 未经选举被手工提升：将被回退") \
+	  "this member is not in the cluster configuration: it does not take part until it joins", \
+	  "集群配置中没有本节点：加入之前不参与集群", \
+	  .stored = "the configuration does not name this member: it takes no part until it joins") \
+	X(ROGUE, HA_NOTE_ROGUE, CRITICAL, "PostgreSQL was promoted manually, not by an election; starting a rewind", \
+	  "PostgreSQL 未经选举被手工提升：将被回退", \
+	  .stored = "PostgreSQL was promoted by hand, not by an election: it is rewound") \
 	X(FORCED, HA_NOTE_FORCED, CRITICAL, "an operator made this member the leader without a majority, in term #2", \
 	  "操作员在没有多数派的情况下强制本节点成为任期 %2 的主库") \
 	X(ASSERTION, HA_NOTE_ASSERTION, CRITICAL, \
@@ -86,35 +97,42 @@
 	  "内部错误，违反的规则：%6；本节点在重启之前不参与集群", \
 	  .title = {"%o has an internal error: restart it", "%o 发生内部错误：请重启"}) \
 	X(STRAYED, HA_NOTE_STRAYED, WARNING, \
-	  "this standby has replayed WAL up to $3 that is not part of the cluster's history: it is compared " \
-	  "again", \
-	  "本备库回放到 %3 的 WAL 不属于集群的历史：将重新比较") \
+	  "this standby has replayed WAL up to $3 that is not part of the cluster's history; comparing its WAL with " \
+	  "the leader's again", \
+	  "本备库回放到 %3 的 WAL 不属于集群的历史：将重新比较", \
+	  .stored = "this standby has replayed WAL up to $3 that is not part of the cluster's history: it is " \
+				"compared again") \
 	X(SET_BACK, HA_NOTE_SET_BACK, CRITICAL, \
-	  "$1 holds WAL up to $3 that this member wrote and no longer has: its machine was set back, and it " \
-	  "must not lead", \
+	  "$1 has WAL up to $3 that this member wrote but no longer has: this machine was reverted to an older " \
+	  "state, and must not be the leader", \
 	  "%1 持有本节点写入但已丢失的 WAL（到 %3）：本节点的机器被回滚过，不能担任主库", \
-	  .title = {"the machine of %o was set back: it must not lead", "%o 的机器被回滚：不能担任主库"}) \
+	  .title = {"the machine of %o was reverted to an older state: it must not be the leader", \
+				"%o 的机器被回滚：不能担任主库"}, \
+	  .stored = "$1 holds WAL up to $3 that this member wrote and no longer has: its machine was set back, and " \
+				"it must not lead") \
 	X(FAILOVER_BLOCKED, HA_NOTE_FAILOVER_BLOCKED, CRITICAL, \
 	  "no automatic failover: this member lacks commits of the last leader $1; start that server, or run " \
 	  "\"pg_haops failover --force\", which loses at least %5 of WAL", \
 	  "无法自动切换：本节点缺少上一任主库 %1 的提交；请启动该服务器，或运行 \"pg_haops failover " \
 	  "--force\"（至少丢失 %5 的 WAL）") \
 	X(RETURNED, HA_NOTE_JOINED, INFO, "this member follows \"$1\" in term #2", "本节点在任期 %2 跟随 \"%1\"") \
-	X(MEMBER_SILENT, HA_EVENT_KIND_MEMBER, WARNING, "member \"$1\" has not been heard for #2 s", \
-	  "成员 \"%1\" 已有 %2 秒没有应答") \
+	X(MEMBER_SILENT, HA_EVENT_KIND_MEMBER, WARNING, "member \"$1\" has not answered for #2 s", \
+	  "成员 \"%1\" 已有 %2 秒没有应答", .stored = "member \"$1\" has not been heard for #2 s") \
 	X(MEMBER_BACK, HA_EVENT_KIND_MEMBER, INFO, "member \"$1\" answers again", "成员 \"%1\" 已重新应答") \
-	X(NOT_READY, HA_EVENT_KIND_READINESS, WARNING, "the next failure will not fail over: %d", \
-	  "下一次故障将无法自动切换：%d", .detail = readiness_text) \
+	X(NOT_READY, HA_EVENT_KIND_READINESS, WARNING, "automatic failover is not possible: %d", "当前无法自动切换：%d", \
+	  .detail = readiness_text, .stored = "the next failure will not fail over: %d") \
 	X(READY, HA_EVENT_KIND_READINESS, INFO, "%d", "%d", .detail = readiness_text) \
-	X(LEADERLESS, HA_EVENT_KIND_SERVER, WARNING, "this member has heard no leader since its start", \
-	  "本节点自启动以来没有联系到主库") \
+	X(LEADERLESS, HA_EVENT_KIND_SERVER, WARNING, \
+	  "this member has received no heartbeat from a leader since it started", "本节点自启动以来没有联系到主库", \
+	  .stored = "this member has heard no leader since its start") \
 	X(SHUT_OUT, HA_EVENT_KIND_SERVER, WARNING, \
-	  "others hold another key: this member may have been removed while it was away", \
-	  "其他成员使用不同的密钥：本节点可能在离线期间已被移除") \
+	  "the other members have a different key: this member may have been removed while it was down", \
+	  "其他成员使用不同的密钥：本节点可能在离线期间已被移除", \
+	  .stored = "others hold another key: this member may have been removed while it was away") \
 	X(CRASHED, HA_EVENT_KIND_SERVER, WARNING, "server crashed as a primary and was restarted", \
-	  "它作为主库时崩溃，已重新启动", .stored = "it has crashed as a primary, and was started again") \
+	  "服务器在担任主库时崩溃，已重新启动", .stored = "it has crashed as a primary, and was started again") \
 	X(STUCK, HA_EVENT_KIND_SERVER, CRITICAL, "the leader resigns: %d", "主库卸任：%d", .detail = stall_text, \
-	  .ended_by = HA_EV_UNSTUCK, .title = {"%o is stuck, and gives up the lead", "%o 已卡住，放弃主库身份"}) \
+	  .ended_by = HA_EV_UNSTUCK, .title = {"%o is stuck, and resigns as the leader", "%o 已卡住，放弃主库身份"}) \
 	X(UNUSABLE, HA_EVENT_KIND_SERVER, CRITICAL, "the leader is unusable, and no standby takes over: %d", \
 	  "主库不可用，且没有备库接管：%d", .detail = ha_block_text) \
 	X(UNSTUCK, HA_EVENT_KIND_SERVER, INFO, "the leader is no longer stuck", "主库已不再卡住", \
@@ -125,20 +143,25 @@
 	X(DISCARDED_UNCOUNTED, HA_EVENT_KIND_SERVER, WARNING, \
 	  "WAL from $1 to $2 on timeline #3 was discarded, with an unknown number of commits; %d", \
 	  "时间线 %3 上从 %1 到 %2 的 WAL 已被丢弃，提交数量未知；%d", .detail = kept_text) \
-	X(CANT_REJOIN, HA_EVENT_KIND_SERVER, WARNING, "can't rejoin: %1; tried again in #2 s, if it can't follow", \
-	  "无法重新加入：%1；如果仍不能跟随主库，将在 %2 秒后重试", .explains = HA_BLOCKS_REJOIN) \
-	X(NEEDS_CLONE, HA_EVENT_KIND_SERVER, WARNING, "needs a clone: %1", "需要重新克隆：%1", \
-	  .explains = HA_BLOCKS_REJOIN) \
+	X(CANT_REJOIN, HA_EVENT_KIND_SERVER, WARNING, "could not rejoin: %1; retrying in #2 s", \
+	  "无法重新加入：%1；将在 %2 秒后重试", .explains = HA_BLOCKS_REJOIN, \
+	  .stored = "can't rejoin: %1; tried again in #2 s, if it can't follow") \
+	X(NEEDS_CLONE, HA_EVENT_KIND_SERVER, WARNING, "this member needs a clone: %1", "需要重新克隆：%1", \
+	  .explains = HA_BLOCKS_REJOIN, .stored = "needs a clone: %1") \
 	X(DATA_OLDER, HA_EVENT_KIND_SERVER, CRITICAL, \
-	  "its data is older than it was: the WAL ends at $1 on timeline #2, and went to $3 on timeline #4", \
-	  "数据比之前更旧：WAL 止于时间线 %2 的 %1，而之前已到时间线 %4 的 %3", .local = true, \
-	  .title = {"the data of %o is older than it was", "%o 的数据比之前更旧"}, \
-	  .advice = {"It was restored, or has lost WAL. It does not lead until it has caught up with a leader.", \
-				 "它的数据被还原过，或丢失了 WAL。在追上主库之前，它不会担任主库。"}) \
-	X(MISCONFIGURED, HA_EVENT_KIND_SERVER, WARNING, "its configuration files have errors: %1", "配置文件有错误：%1", \
-	  .explains = HA_BLOCK_MISCONFIGURED) \
-	X(CONFIG_READABLE, HA_EVENT_KIND_SERVER, INFO, "its configuration files can be read again", \
-	  "配置文件已可以正常读取") \
+	  "this member's data was reverted to an older state: its WAL ends at $1 on timeline #2, but had reached $3 " \
+	  "on timeline #4", \
+	  "数据被回退到了较旧的状态：WAL 止于时间线 %2 的 %1，而之前已到时间线 %4 的 %3", .local = true, \
+	  .title = {"the data of %o was reverted to an older state", "%o 的数据被回退到了较旧的状态"}, \
+	  .advice = {"The server was restored from a backup, or has lost WAL. It cannot become the leader until it " \
+				 "has caught up with one.", \
+				 "该节点的数据被还原过，或丢失了 WAL。追上主库之前，该节点不会成为主库。"}, \
+	  .stored = "its data is older than it was: the WAL ends at $1 on timeline #2, and went to $3 on timeline #4") \
+	X(MISCONFIGURED, HA_EVENT_KIND_SERVER, WARNING, "this member is not fit to restart or to take over: %1", \
+	  "本节点不满足重启或接管的条件：%1", .explains = HA_BLOCK_MISCONFIGURED, \
+	  .stored = "its configuration files have errors: %1") \
+	X(CONFIG_READABLE, HA_EVENT_KIND_SERVER, INFO, "configuration files are valid again", "配置文件已恢复正常", \
+	  .stored = "its configuration files can be read again") \
 	X(CONFIG_FIT, HA_EVENT_KIND_SERVER, INFO, "configuration files meet the cluster's requirements again", \
 	  "配置文件已重新满足集群成员的要求", .stored = "its configuration files are those of a member again") \
 	X(OVERRIDDEN, HA_EVENT_KIND_SERVER, WARNING, \
@@ -151,33 +174,37 @@
 	  .stored = "its postmaster passes no reload on: this member can't become the leader") \
 	X(SETTINGS_IN_FORCE, HA_EVENT_KIND_SERVER, INFO, "settings managed by pg_haops are in force again", \
 	  "pg_haops 管理的参数已重新生效", .stored = "the settings that pg_haops keeps are in force again") \
-	X(WOULD_LOCK_OUT, HA_EVENT_KIND_SERVER, WARNING, "it would not serve as the leader does: %1", \
-	  "它无法像主库一样提供服务：%1", .explains = HA_BLOCK_MISCONFIGURED) \
-	X(WOULD_ADMIT, HA_EVENT_KIND_SERVER, INFO, "it would admit the leader's clients again", "它已能接受主库的客户端") \
-	X(LOCKS_OUT, HA_EVENT_KIND_SERVER, CRITICAL, "new leader may lock clients out: %1", \
-	  "它已成为主库，可能拒绝客户端：%1", .lasts = HA_UNTIL_MEMBER_LEADS, \
+	X(WOULD_LOCK_OUT, HA_EVENT_KIND_SERVER, WARNING, \
+	  "after a failover, this member would not serve clients as the leader does: %1", \
+	  "切换到本节点后，客户端将无法像现在一样访问：%1", .explains = HA_BLOCK_MISCONFIGURED, \
+	  .stored = "it would not serve as the leader does: %1") \
+	X(WOULD_ADMIT, HA_EVENT_KIND_SERVER, INFO, \
+	  "after a failover, this member would accept the leader's clients again", "本节点已能接受主库现有客户端的连接", \
+	  .stored = "it would admit the leader's clients again") \
+	X(LOCKS_OUT, HA_EVENT_KIND_SERVER, CRITICAL, "new leader may lock clients out: %1", "新主库可能拒绝客户端：%1", \
+	  .lasts = HA_UNTIL_MEMBER_LEADS, \
 	  .title = {"since %o took over, your clients or their writes may be refused", \
 				"%o 接管之后，客户端的连接或写入可能被拒绝"}, \
-	  .advice = {"As a standby it differed from the leader. Try your application, and fix all members. No message " \
-				 "follows.", \
-				 "它作为备库时的配置与主库不同。请用应用验证，并在所有成员上修复。之后不会再有通知。"}, \
+	  .advice = {"Its configuration differs from that of the previous leader. Test your application, and fix the " \
+				 "configuration on all members. No further notification will be sent.", \
+				 "该节点的配置与原主库不同。请用应用验证，并在所有成员上修复配置。之后不会再有通知。"}, \
 	  .stored = "it leads, and may lock clients out: %1") \
-	X(NO_HEALTH, HA_EVENT_KIND_SERVER, WARNING, "it answers no health checks: %1", "不应答健康检查：%1", \
+	X(NO_HEALTH, HA_EVENT_KIND_SERVER, WARNING, "health checks are not served: %1", "无法提供健康检查：%1", \
 	  .explains = HA_BLOCK_MISCONFIGURED, .local = true, \
-	  .title = {"%o answers no health checks", "%o 不应答健康检查"}) \
+	  .title = {"%o does not answer health checks", "%o 不应答健康检查"}, .stored = "it answers no health checks: %1") \
 	X(HEALTH_BACK, HA_EVENT_KIND_SERVER, INFO, "health checks are answered again", "健康检查已恢复", \
 	  .stored = "its health checks fail no more") \
 	X(ARCHIVE_GAP, HA_EVENT_KIND_SERVER, WARNING, \
 	  "the archive may have a gap: could not archive $1 (exit code #2); see the log", \
 	  "归档可能有缺口：无法归档 %1（退出码 %2）；详见日志", .sent = true, .lasts = HA_UNTIL_ENDED, \
 	  .ended_by = HA_EV_ARCHIVED, \
-	  .title = {"%o could not archive the last WAL of its time as the leader", \
-				"%o 未能归档它担任主库时的最后一段 WAL"}, \
-	  .advice = {"If the archive still lacks that file, fix the command there, and take a base backup. No message " \
-				 "follows.", \
+	  .title = {"%o could not archive the last WAL file that it wrote as the leader", \
+				"%o 未能归档其担任主库时的最后一个 WAL 文件"}, \
+	  .advice = {"If that file is still missing from the archive, fix the archive command on that server, and " \
+				 "take a base backup. No further notification will be sent.", \
 				 "如果归档中仍缺少该文件，请修复该节点的归档命令，并做一次基础备份。之后不会再有通知。"}, \
 	  .stored = "the archive may have a gap: it does not take $1 (exit code #2); see the log") \
-	X(ARCHIVED, HA_EVENT_KIND_SERVER, INFO, "archived the WAL that had failed before", \
+	X(ARCHIVED, HA_EVENT_KIND_SERVER, INFO, "the WAL file whose archiving had failed is now archived", \
 	  "之前归档失败的 WAL 已成功归档", .stored = "the archive has taken the WAL that it had refused") \
 	X(NO_SLOT, HA_EVENT_KIND_SERVER, WARNING, \
 	  "a failover can break logical slots: could not create slot $1; raise max_replication_slots", \
@@ -185,8 +212,8 @@
 	  .lasts = HA_UNTIL_NEW_LEADER, \
 	  .title = {"a failover of %o can break logical slots", "%o 故障切换时可能损坏逻辑复制槽"}, \
 	  .stored = "a failover can break logical slots: the slot $1 can't be made; raise max_replication_slots") \
-	X(SLOT_BEHIND, HA_EVENT_KIND_SERVER, WARNING, "slot $1 does not follow the leader: %2", \
-	  "复制槽 %1 未能跟随主库：%2") \
+	X(SLOT_BEHIND, HA_EVENT_KIND_SERVER, WARNING, "the copy of slot $1 does not keep up with the leader: %2", \
+	  "复制槽 %1 的副本未能与主库保持同步：%2", .stored = "slot $1 does not follow the leader: %2") \
 	X(SUBSCRIPTION_UNSAFE, HA_EVENT_KIND_SERVER, CRITICAL, \
 	  "a subscription has waited a minute for a standby, and pg_haops.max_failover_loss is not in force: " \
 	  "a failover to that standby before it catches up can skip rows of the publisher", \
@@ -195,7 +222,7 @@
 	X(PROMOTION_IGNORED, HA_EVENT_KIND_SERVER, WARNING, "ignored a manual promotion request", "已忽略手工提升请求", \
 	  .stored = "a promotion by hand was passed over") \
 	X(REPLAY_RESUMED, HA_EVENT_KIND_SERVER, WARNING, \
-	  "resumed paused replay: the member could neither lead nor follow", \
+	  "resumed the paused WAL replay, because the member could neither become the leader nor follow one", \
 	  "暂停的回放已继续：否则本节点既不能担任主库，也不能跟随主库", \
 	  .stored = "replay was paused, and goes on: the member could neither lead nor follow") \
 	X(BOUND_UNWRITTEN, HA_EVENT_KIND_SERVER, WARNING, \
@@ -203,42 +230,44 @@
 	  "standby", \
 	  "无法写入状态目录中的 \"%1\"：%2；重启后本节点可能选出数据过旧的备库") \
 	X(NO_ALERTS, HA_EVENT_KIND_SERVER, CRITICAL, "could not store alerts|: %1", "无法保存告警|：%1", .sent = true, \
-	  .title = {"%o can't keep alerts: none are sent", "%o 无法保存告警：告警不会发出"}, \
+	  .title = {"%o cannot store alerts, so none are sent", "%o 无法保存告警：告警不会发出"}, \
 	  .stored = "alerts can't be kept|: %1") \
 	X(NO_RULES_WORKER, HA_EVENT_KIND_SERVER, WARNING, \
-	  "could not evaluate alert rules: no background worker can be started for them; " \
-	  "see max_worker_processes, and end what keeps the processes \"pg_haops rules\" busy", \
-	  "无法执行告警规则：不能启动后台进程；请检查 max_worker_processes，并结束占用 \"pg_haops rules\" " \
-	  "进程的操作", \
-	  .sent = true, .title = {"%o can't evaluate alert rules", "%o 无法执行告警规则"}, \
+	  "could not evaluate alert rules: no background worker can be started for them; check max_worker_processes, " \
+	  "and whether the \"pg_haops rules\" processes hang", \
+	  "无法执行告警规则：不能启动后台进程；请检查 max_worker_processes，以及 \"pg_haops rules\" 进程是否卡住", \
+	  .sent = true, .title = {"%o cannot evaluate alert rules", "%o 无法执行告警规则"}, \
 	  .stored = "alert rules can't be evaluated: no background worker can be started for them; " \
 				"see max_worker_processes, and end what keeps the processes \"pg_haops rules\" busy") \
 	X(RULES_UNKNOWN, HA_EVENT_KIND_SERVER, CRITICAL, "could not evaluate alert rules: see haops.alert_evaluation: %1", \
 	  "无法执行告警规则，见 haops.alert_evaluation：%1", \
-	  .title = {"%o can't evaluate alert rules", "%o 无法执行告警规则"}, \
+	  .title = {"%o cannot evaluate alert rules", "%o 无法执行告警规则"}, \
 	  .stored = "alert rules can't be evaluated: see haops.alert_evaluation: %1") \
 	X(NO_RULES, HA_EVENT_KIND_SERVER, WARNING, "could not evaluate alert rules|: %1", "无法执行告警规则|：%1", \
-	  .sent = true, .title = {"%o can't evaluate alert rules", "%o 无法执行告警规则"}, \
+	  .sent = true, .title = {"%o cannot evaluate alert rules", "%o 无法执行告警规则"}, \
 	  .stored = "alert rules can't be evaluated|: %1") \
 	X(RULE_HANGS, HA_EVENT_KIND_SERVER, WARNING, \
-	  "alert rule \"%1\" could not be canceled: process #2 has been evaluating it for #3 s; the other rules go on", \
+	  "alert rule \"%1\" could not be canceled: process #2 has been evaluating it for #3 s; the other rules " \
+	  "still run", \
 	  "告警规则 \"%1\" 无法终止：进程 %2 已执行它 %3 秒；其他规则继续执行", \
 	  .stored = "alert rule \"%1\" can't be ended: process #2 has been evaluating it for #3 s; the other rules go on") \
 	X(RULE_FATAL, HA_EVENT_KIND_SERVER, WARNING, \
-	  "alert rule \"%1\" ends the process that evaluates it; the other rules go on", \
-	  "告警规则 \"%1\" 导致执行它的进程退出；其他规则继续执行") \
+	  "alert rule \"%1\" terminates the process that evaluates it; the other rules still run", \
+	  "告警规则 \"%1\" 导致执行它的进程退出；其他规则继续执行", \
+	  .stored = "alert rule \"%1\" ends the process that evaluates it; the other rules go on") \
 	X(NO_SAMPLE, HA_EVENT_KIND_SERVER, WARNING, "could not take a sample for the metrics or the page|: %1", \
 	  "无法为指标或页面采样|：%1", .stored = "a sample for the metrics or the page can't be taken|: %1") \
 	X(WRONG_KEY, HA_EVENT_KIND_PEER, WARNING, \
-	  "member $1 can not be reached at $2: it holds another key; trying again%3", \
-	  "无法连接 %2 上的成员 %1：它使用不同的密钥；正在重试") \
+	  "could not connect to member $1 at $2: it has a different key; retrying%3", \
+	  "无法连接 %2 上的成员 %1：它使用不同的密钥；正在重试", \
+	  .stored = "member $1 can not be reached at $2: it holds another key; trying again%3") \
 	X(PEER_FAULT, HA_EVENT_KIND_PEER, CRITICAL, "%1", "成员之间的连接异常：%1") \
-	X(HOOK_EXITED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 ended with status #2 after #3 ms|%4", \
-	  "钩子 %1 在 %3 毫秒后结束，退出码 %2|%4") \
+	X(HOOK_EXITED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 exited with status #2 after #3 ms|%4", \
+	  "钩子 %1 在 %3 毫秒后结束，退出码 %2|%4", .stored = "hook $1 ended with status #2 after #3 ms|%4") \
 	X(HOOK_KILLED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 was terminated by signal #2|%4", "钩子 %1 被信号 %2 终止|%4", \
 	  .stored = "hook $1 was ended by signal #2|%4") \
-	X(HOOK_TIMED_OUT, HA_EVENT_KIND_HOOK, WARNING, "hook $1 was ended at its deadline of #2 ms|%4", \
-	  "钩子 %1 超过 %2 毫秒的时限，已被终止|%4") \
+	X(HOOK_TIMED_OUT, HA_EVENT_KIND_HOOK, WARNING, "hook $1 timed out after #2 ms, and was terminated|%4", \
+	  "钩子 %1 超过 %2 毫秒的时限，已被终止|%4", .stored = "hook $1 was ended at its deadline of #2 ms|%4") \
 	X(HOOK_STOPPED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 was terminated by server shutdown|%4", \
 	  "钩子 %1 因服务器停止而被终止|%4", .stored = "hook $1 was ended because the server stops|%4") \
 	X(HOOK_NOT_STARTED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 could not be started|: %2", "无法启动钩子 %1|：%2") \
@@ -254,73 +283,88 @@
 	  "无法向通道 %1 发送通知：%2", .stored = "notifications can't be sent to channel %1: %2") \
 	X(CHANNEL_BACK, HA_EVENT_KIND_ALERT, INFO, "notifications are sent to channel %1 again", \
 	  "已恢复向通道 %1 发送通知") \
-	X(PAGE, HA_EVENT_KIND_PAGE, INFO, "its page is at %1", "页面地址为 %1") \
+	X(PAGE, HA_EVENT_KIND_PAGE, INFO, "web page is served at %1", "页面地址为 %1", .stored = "its page is at %1") \
 	X(NO_PAGE, HA_EVENT_KIND_PAGE, INFO, "web page is no longer served", "不再提供页面", \
 	  .stored = "it serves no page any more") \
-	X(ASK_ADD, HA_EVENT_KIND_REQUEST, INFO, "a new member, \"%2\"|, asked for by %1", "添加成员 \"%2\"|，请求者 %1") \
-	X(ASK_DROP, HA_EVENT_KIND_REQUEST, INFO, "removal of member \"%2\"|, asked for by %1", \
-	  "移除成员 \"%2\"|，请求者 %1") \
-	X(ASK_PRIORITY, HA_EVENT_KIND_REQUEST, INFO, "priority #3 for member \"%2\"|, asked for by %1", \
-	  "将成员 \"%2\" 的优先级设为 %3|，请求者 %1") \
-	X(ASK_ADDRESS, HA_EVENT_KIND_REQUEST, INFO, "another address for member \"%2\"|, asked for by %1", \
-	  "更改成员 \"%2\" 的地址|，请求者 %1") \
-	X(ASK_TAGS, HA_EVENT_KIND_REQUEST, INFO, "other tags for member \"%2\"|, asked for by %1", \
-	  "更改成员 \"%2\" 的标签|，请求者 %1") \
-	X(ASK_SYNC, HA_EVENT_KIND_REQUEST, INFO, "commits wait for #4 members, at least #5|, asked for by %1", \
-	  "提交等待 %4 个成员，至少 %5 个|，请求者 %1") \
-	X(ASK_PAUSE, HA_EVENT_KIND_REQUEST, INFO, "pause of automatic failover|, asked for by %1", \
-	  "暂停自动切换|，请求者 %1") \
-	X(ASK_RESUME, HA_EVENT_KIND_REQUEST, INFO, "end of the pause of automatic failover|, asked for by %1", \
-	  "恢复自动切换|，请求者 %1") \
-	X(ASK_SWITCHOVER, HA_EVENT_KIND_REQUEST, INFO, "switchover to member \"%2\"|, asked for by %1", \
-	  "计划切换到成员 \"%2\"|，请求者 %1") \
-	X(ASK_SWITCHOVER_ANY, HA_EVENT_KIND_REQUEST, INFO, "switchover to the best member|, asked for by %1", \
-	  "计划切换到最合适的成员|，请求者 %1") \
-	X(ASK_FORCE, HA_EVENT_KIND_REQUEST, INFO, "failover without a majority|, asked for by %1", \
-	  "在没有多数派时强制切换|，请求者 %1") \
-	X(ASK_DRILL, HA_EVENT_KIND_REQUEST, INFO, "a failover drill on member \"%2\"|, asked for by %1", \
-	  "对成员 \"%2\" 进行容灾演练|，请求者 %1") \
-	X(ASK_RESTART, HA_EVENT_KIND_REQUEST, INFO, "restart of member \"%2\"|, asked for by %1", \
-	  "重启成员 \"%2\"|，请求者 %1", .restarts = true) \
-	X(ASK_CLONE, HA_EVENT_KIND_REQUEST, INFO, "clone of member \"%2\"|, asked for by %1", \
-	  "克隆成员 \"%2\"|，请求者 %1", .restarts = true) \
-	X(ASK_UNKNOWN, HA_EVENT_KIND_REQUEST, INFO, "a change that this release does not know|, asked for by %1", \
-	  "本版本无法识别的变更|，请求者 %1") \
-	X(ASK_KEY, HA_EVENT_KIND_REQUEST, INFO, "a new key for the cluster|, asked for by %1 from %2", \
-	  "更换集群密钥|，请求者 %1，来自 %2") \
-	X(ASK_SETTINGS, HA_EVENT_KIND_REQUEST, INFO, "version #1 of the cluster's settings|, asked for at %2 from %3", \
-	  "集群参数的第 %1 版|，请求于 %2，来自 %3") \
+	X(ASK_ADD, HA_EVENT_KIND_REQUEST, INFO, "adding member \"%2\"|, requested by %1", "添加成员 \"%2\"|，请求者 %1", \
+	  .stored = "a new member, \"%2\"|, asked for by %1") \
+	X(ASK_DROP, HA_EVENT_KIND_REQUEST, INFO, "removal of member \"%2\"|, requested by %1", \
+	  "移除成员 \"%2\"|，请求者 %1", .stored = "removal of member \"%2\"|, asked for by %1") \
+	X(ASK_PRIORITY, HA_EVENT_KIND_REQUEST, INFO, "priority #3 for member \"%2\"|, requested by %1", \
+	  "将成员 \"%2\" 的优先级设为 %3|，请求者 %1", .stored = "priority #3 for member \"%2\"|, asked for by %1") \
+	X(ASK_ADDRESS, HA_EVENT_KIND_REQUEST, INFO, "new address for member \"%2\"|, requested by %1", \
+	  "更改成员 \"%2\" 的地址|，请求者 %1", .stored = "another address for member \"%2\"|, asked for by %1") \
+	X(ASK_TAGS, HA_EVENT_KIND_REQUEST, INFO, "new tags for member \"%2\"|, requested by %1", \
+	  "更改成员 \"%2\" 的标签|，请求者 %1", .stored = "other tags for member \"%2\"|, asked for by %1") \
+	X(ASK_SYNC, HA_EVENT_KIND_REQUEST, INFO, \
+	  "commits wait for #4 standby(s), and never for fewer than #5|, requested by %1", \
+	  "提交等待 %4 个备库，最少 %5 个|，请求者 %1", \
+	  .stored = "commits wait for #4 members, at least #5|, asked for by %1") \
+	X(ASK_PAUSE, HA_EVENT_KIND_REQUEST, INFO, "pause of automatic failover|, requested by %1", \
+	  "暂停自动切换|，请求者 %1", .stored = "pause of automatic failover|, asked for by %1") \
+	X(ASK_RESUME, HA_EVENT_KIND_REQUEST, INFO, "resuming automatic failover|, requested by %1", \
+	  "恢复自动切换|，请求者 %1", .stored = "end of the pause of automatic failover|, asked for by %1") \
+	X(ASK_SWITCHOVER, HA_EVENT_KIND_REQUEST, INFO, "switchover to member \"%2\"|, requested by %1", \
+	  "计划切换到成员 \"%2\"|，请求者 %1", .stored = "switchover to member \"%2\"|, asked for by %1") \
+	X(ASK_SWITCHOVER_ANY, HA_EVENT_KIND_REQUEST, INFO, "switchover to the best standby|, requested by %1", \
+	  "计划切换到最合适的成员|，请求者 %1", .stored = "switchover to the best member|, asked for by %1") \
+	X(ASK_FORCE, HA_EVENT_KIND_REQUEST, INFO, "forced failover without a majority|, requested by %1", \
+	  "在没有多数派时强制切换|，请求者 %1", .stored = "failover without a majority|, asked for by %1") \
+	X(ASK_DRILL, HA_EVENT_KIND_REQUEST, INFO, "failover drill on member \"%2\"|, requested by %1", \
+	  "对成员 \"%2\" 进行容灾演练|，请求者 %1", .stored = "a failover drill on member \"%2\"|, asked for by %1") \
+	X(ASK_RESTART, HA_EVENT_KIND_REQUEST, INFO, "restart of member \"%2\"|, requested by %1", \
+	  "重启成员 \"%2\"|，请求者 %1", .restarts = true, .stored = "restart of member \"%2\"|, asked for by %1") \
+	X(ASK_CLONE, HA_EVENT_KIND_REQUEST, INFO, "clone of member \"%2\"|, requested by %1", \
+	  "克隆成员 \"%2\"|，请求者 %1", .restarts = true, .stored = "clone of member \"%2\"|, asked for by %1") \
+	X(ASK_UNKNOWN, HA_EVENT_KIND_REQUEST, INFO, "a change that is unknown to this release|, requested by %1", \
+	  "本版本无法识别的变更|，请求者 %1", .stored = "a change that this release does not know|, asked for by %1") \
+	X(ASK_KEY, HA_EVENT_KIND_REQUEST, INFO, "rotation of the cluster key|, requested by %1 from %2", \
+	  "更换集群密钥|，请求者 %1，来自 %2", .stored = "a new key for the cluster|, asked for by %1 from %2") \
+	X(ASK_SETTINGS, HA_EVENT_KIND_REQUEST, INFO, "version #1 of the cluster-wide settings|, requested at %2 from %3", \
+	  "集群参数的第 %1 版|，请求于 %2，来自 %3", \
+	  .stored = "version #1 of the cluster's settings|, asked for at %2 from %3") \
 	X(OFFLINE_ADDRESS, HA_EVENT_KIND_REQUEST, INFO, \
-	  "address $3 for member \"$4\"|, asked for by %1 at %2, while this member was stopped", \
-	  "将成员 \"%4\" 的地址设为 %3|，请求者 %1，时间 %2，当时本节点已停止") \
-	X(OFFLINE_CLONE, HA_EVENT_KIND_REQUEST, INFO, "a clone|, asked for by %1 at %2, while this member was stopped", \
-	  "克隆|，请求者 %1，时间 %2，当时本节点已停止") \
-	X(OFFLINE_REJOIN, HA_EVENT_KIND_REQUEST, INFO, "a rejoin|, asked for by %1 at %2, while this member was stopped", \
-	  "重新加入|，请求者 %1，时间 %2，当时本节点已停止") \
+	  "address $3 for member \"$4\"|, requested by %1 at %2, while this member was stopped", \
+	  "将成员 \"%4\" 的地址设为 %3|，请求者 %1，时间 %2，当时本节点已停止", \
+	  .stored = "address $3 for member \"$4\"|, asked for by %1 at %2, while this member was stopped") \
+	X(OFFLINE_CLONE, HA_EVENT_KIND_REQUEST, INFO, \
+	  "clone of this member|, requested by %1 at %2, while this member was stopped", \
+	  "克隆|，请求者 %1，时间 %2，当时本节点已停止", \
+	  .stored = "a clone|, asked for by %1 at %2, while this member was stopped") \
+	X(OFFLINE_REJOIN, HA_EVENT_KIND_REQUEST, INFO, \
+	  "rejoin of this member|, requested by %1 at %2, while this member was stopped", \
+	  "重新加入|，请求者 %1，时间 %2，当时本节点已停止", \
+	  .stored = "a rejoin|, asked for by %1 at %2, while this member was stopped") \
 	X(OFFLINE_RELOCATE, HA_EVENT_KIND_REQUEST, INFO, \
-	  "a new place for its directory|, asked for by %1 at %2, while this member was stopped", \
-	  "迁移目录|，请求者 %1，时间 %2，当时本节点已停止") \
+	  "move of this member's directory|, requested by %1 at %2, while this member was stopped", \
+	  "迁移目录|，请求者 %1，时间 %2，当时本节点已停止", \
+	  .stored = "a new place for its directory|, asked for by %1 at %2, while this member was stopped") \
 	X(RESTORE_DRILL, HA_EVENT_KIND_DRILL, INFO, \
-	  "backup %1 was restored up to %2 in %3: copy %4, verify %5, recover %6, ask %7; own questions: #8", \
-	  "备份 %1 已恢复到 %2，用时 %3：复制 %4，校验 %5，恢复 %6，查询 %7；自定义检查 %8 项") \
-	X(DRILL_FAILED, HA_EVENT_KIND_FAILOVER_DRILL, CRITICAL, "a failover drill has failed: %1", "容灾演练失败：%1", \
-	  .title = {"the failover drill has failed", "容灾演练失败"}) \
+	  "backup %1 was restored up to %2 in %3 (copy %4, verification %5, recovery %6, checks %7); custom checks: " \
+	  "#8", \
+	  "备份 %1 已恢复到 %2，用时 %3（复制 %4，校验 %5，恢复 %6，检查 %7）；自定义检查 %8 项", \
+	  .stored = "backup %1 was restored up to %2 in %3: copy %4, verify %5, recover %6, ask %7; own questions: #8") \
+	X(DRILL_FAILED, HA_EVENT_KIND_FAILOVER_DRILL, CRITICAL, "failover drill failed: %1", "容灾演练失败：%1", \
+	  .title = {"the failover drill failed", "容灾演练失败"}, .stored = "a failover drill has failed: %1") \
 	X(DRILL_PASSED, HA_EVENT_KIND_FAILOVER_DRILL, INFO, \
-	  "$1 of $2; $3 took over, no writes for #4 ms, #5 commits lost%6", \
-	  "对 %2 注入 %1 故障；%3 已接管，中断写入 %4 毫秒，丢失 %5 个提交%6") \
+	  "simulated fault \"$1\" on $2: $3 took over, writes stopped for #4 ms, #5 commits lost%6", \
+	  "对 %2 注入 %1 故障；%3 已接管，中断写入 %4 毫秒，丢失 %5 个提交%6", \
+	  .stored = "$1 of $2; $3 took over, no writes for #4 ms, #5 commits lost%6") \
 	X(STANDBY_SEEN, HA_EVENT_KIND_SERVER, INFO, "standby $1 streams from $2", "备库 %1 正在从 %2 接收 WAL") \
-	X(STANDBY_RELEASED, HA_EVENT_KIND_SERVER, INFO, "standby $1 is not expected, as $2 was demoted", \
-	  "%2 已降为备库，不再等待备库 %1") \
+	X(STANDBY_RELEASED, HA_EVENT_KIND_SERVER, INFO, \
+	  "standby $1 is no longer expected to connect, because $2 was demoted", "%2 已降为备库，不再等待备库 %1", \
+	  .stored = "standby $1 is not expected, as $2 was demoted") \
 	X(STANDBY_LOST, HA_EVENT_KIND_MEMBER, WARNING, "standby $1 has not streamed from $2 for #3 s", \
 	  "备库 %1 已有 %3 秒未从 %2 接收 WAL", .title = {"standby %m is lost", "备库 %m 已失联"}, \
-	  .advice = {"It has failed, was stopped or promoted, or is cut off. Check its log.", \
-				 "它可能故障、被停止、被提升或网络中断。请检查其日志。"}) \
+	  .advice = {"The standby has failed, was stopped or promoted, or cannot reach this server. Check its log.", \
+				 "备库可能发生故障、被停止、被提升，或网络中断。请检查其日志。"}) \
 	X(STANDBY_BACK, HA_EVENT_KIND_MEMBER, INFO, "standby $1 has reconnected to $2", "备库 %1 已重新连接到 %2", \
-	  .title = {"standby %m is back", "备库 %m 已恢复"}, .advice = {"It is streaming.", "它正在接收 WAL。"}) \
+	  .title = {"standby %m is back", "备库 %m 已恢复"}, \
+	  .advice = {"The standby receives WAL again.", "备库已恢复接收 WAL。"}) \
 	X(STANDBY_FORGOTTEN, HA_EVENT_KIND_MEMBER, INFO, "standby $1 is no longer watched by $2", "%2 不再监控备库 %1", \
 	  .title = {"standby %m is no longer watched", "不再监控备库 %m"}, \
-	  .advice = {"It has not come back. A day has passed, or this server was demoted.", \
-				 "它没有恢复：已失联一天，或本服务器已降为备库。"}) \
+	  .advice = {"The standby has been disconnected for a day, or this server was demoted.", \
+				 "该备库已失联一天，或本服务器已降为备库。"}) \
 	X(UPSTREAM_LOST, HA_EVENT_KIND_MEMBER, CRITICAL, "server $1 has not streamed from $2 for #3 s", \
 	  "服务器 %1 已有 %3 秒未从 %2 接收 WAL", .title = {"%m has lost its upstream", "%m 与上游失联"}, \
 	  .advice = {"The primary may be down, and queries here return stale data. Check both servers' logs.", \
@@ -329,49 +373,53 @@
 	  .title = {"%m receives WAL again", "%m 已恢复接收 WAL"}, .advice = {"Its upstream is back.", "上游已恢复。"}) \
 	X(UPSTREAM_UNNEEDED, HA_EVENT_KIND_MEMBER, INFO, "server $1 is no longer a streaming standby", \
 	  "服务器 %1 不再是流复制备库", .title = {"%m no longer needs an upstream", "%m 不再需要上游"}, \
-	  .advice = {"It was promoted, or primary_conninfo was removed.", "它已提升为主库，或 primary_conninfo 已移除。"}) \
-	X(ASK_VOTE, HA_EVENT_KIND_REQUEST, INFO, "a vote for member \"%2\"|, asked for by %1", \
-	  "授予成员 \"%2\" 投票权|，请求者 %1") \
-	X(ASK_NO_VOTE, HA_EVENT_KIND_REQUEST, INFO, "no vote for member \"%2\"|, asked for by %1", \
-	  "取消成员 \"%2\" 的投票权|，请求者 %1") \
+	  .advice = {"It was promoted, or primary_conninfo was removed.", \
+				 "该服务器已提升为主库，或 primary_conninfo 已移除。"}) \
+	X(ASK_VOTE, HA_EVENT_KIND_REQUEST, INFO, "granting a vote to member \"%2\"|, requested by %1", \
+	  "授予成员 \"%2\" 投票权|，请求者 %1", .stored = "a vote for member \"%2\"|, asked for by %1") \
+	X(ASK_NO_VOTE, HA_EVENT_KIND_REQUEST, INFO, "revoking the vote of member \"%2\"|, requested by %1", \
+	  "取消成员 \"%2\" 的投票权|，请求者 %1", .stored = "no vote for member \"%2\"|, asked for by %1") \
 	X(ARCHIVE_INTERRUPTED, HA_EVENT_KIND_SERVER, CRITICAL, "the archive may have an incomplete copy of $1", \
 	  "归档中的 %1 可能不完整", .sent = true, \
 	  .title = {"%o was stopped while it archived a WAL file", "%o 在归档 WAL 文件时被停止"}, \
 	  .advice = {"Replace it with the copy in unarchived/ of this member's state directory, or take a base backup.", \
 				 "请用该成员状态目录 unarchived/ 中的副本替换它，或做一次基础备份。"}) \
-	X(ARCHIVE_KEPT, HA_EVENT_KIND_SERVER, WARNING, "WAL files that the archive lacks were kept: #1", \
+	X(ARCHIVE_KEPT, HA_EVENT_KIND_SERVER, WARNING, "saved #1 WAL file(s) that are missing from the archive", \
 	  "已保留归档中缺少的 WAL 文件：%1 个", .sent = true, \
-	  .title = {"%o has files for the hole in the archive", "%o 保留了归档缺少的文件"}, \
+	  .title = {"%o has saved WAL files that are missing from the archive", "%o 保留了归档缺少的文件"}, \
 	  .advice = {"Archive the files in unarchived/ of this member's state directory, then delete them.", \
-				 "请归档该成员状态目录 unarchived/ 中的文件，然后删除它们。"}) \
+				 "请归档该成员状态目录 unarchived/ 中的文件，然后删除它们。"}, \
+	  .stored = "WAL files that the archive lacks were kept: #1") \
 	X(ETCD_PROBLEM, HA_EVENT_KIND_SERVER, WARNING, "a problem with etcd|: %1", "etcd 出现问题|：%1", .sent = true, \
 	  .lasts = HA_UNTIL_ENDED, .ended_by = HA_EV_ETCD_FINE, \
 	  .title = {"%o has a problem with etcd", "%o 使用 etcd 时出现问题"}, \
 	  .advice = {"Without etcd, the loss of any server stops the writes. Fix the cause, and run pg_haops doctor.", \
-				 "没有 etcd 时，任何一台服务器故障都会中断写入。请排除原因后运行 pg_haops doctor。"}) \
-	X(ETCD_FINE, HA_EVENT_KIND_SERVER, INFO, "the problem with etcd is over", "etcd 的问题已解除", .sent = true, \
+				 "没有 etcd 时，任何一台服务器故障都会中断写入。请排除原因后运行 pg_haops doctor --language zh。"}) \
+	X(ETCD_FINE, HA_EVENT_KIND_SERVER, INFO, "the problem with etcd is resolved", "etcd 的问题已解除", .sent = true, \
 	  .title = {"%o no longer has a problem with etcd", "%o 的 etcd 问题已解除"}, \
-	  .advice = {"Nothing to do.", "无需处理。"}) \
-	X(COPY_FAILED, HA_EVENT_KIND_SERVER, WARNING, "its rewind or clone has failed, and is tried again: %1", \
-	  "回退或克隆失败，正在重试：%1", .explains = HA_BLOCKS_REJOIN) \
+	  .advice = {"Nothing to do.", "无需处理。"}, .stored = "the problem with etcd is over") \
+	X(COPY_FAILED, HA_EVENT_KIND_SERVER, WARNING, "rewind or clone failed, and is being retried: %1", \
+	  "回退或克隆失败，正在重试：%1", .explains = HA_BLOCKS_REJOIN, \
+	  .stored = "its rewind or clone has failed, and is tried again: %1") \
 	X(FAILOVER_IN_DOUBT, HA_NOTE_FAILOVER_BLOCKED, CRITICAL, \
 	  "no automatic failover: the other members were stopped before the last leader $1, and may lack its last " \
 	  "commits; start that server, or run \"pg_haops failover --force\"", \
 	  "无法自动切换：其他成员先于上一任主库 %1 停止，可能缺少它最后的提交；请启动该服务器，或运行 " \
 	  "\"pg_haops failover --force\"") \
 	X(STUCK_EVERYWHERE, HA_EVENT_KIND_SERVER, CRITICAL, \
-	  "the leader is stuck, and stays because every member was stuck in the last 10 minutes: %d", \
+	  "the leader is stuck, but does not resign, because every member was stuck in the last 10 minutes: %d", \
 	  "主库卡住，但所有成员在最近 10 分钟内都卡住过，因此不再切换：%d", .detail = stall_text, \
 	  .ended_by = HA_EV_UNSTUCK, .title = {"%o is stuck, and a failover did not help", "%o 已卡住，故障切换未能解决"}, \
 	  .advice = {"Look for a cause that all members share, such as the load or the storage.", \
 				 "请排查所有成员共有的原因，例如负载或存储。"}) \
 	X(OTHER_SERVER, HA_EVENT_KIND_SERVER, CRITICAL, \
-	  "a server that is no member runs at the address of $1, and may be a second primary", \
+	  "a server that is not a member runs at the address of $1, and may be a second primary", \
 	  "%1 的地址上运行着一个不属于集群的服务器，它可能成为第二个主库", .lasts = HA_UNTIL_ENDED, \
 	  .ended_by = HA_EV_OTHER_SERVER_GONE, \
 	  .title = {"another server runs at a member's address", "某个成员的地址上运行着其他服务器"}, \
-	  .advice = {"It may be a restored backup. Save what clients have written there, and stop it.", \
-				 "它可能是还原的备份。请保存客户端写入其中的数据，然后停止它。"}) \
+	  .advice = {"It may be a restored backup. Save the data that clients have written to that server, and stop " \
+				 "it.", \
+				 "该服务器可能是还原的备份。请先保存客户端写入其中的数据，再将其停止。"}) \
 	X(OTHER_SERVER_GONE, HA_EVENT_KIND_SERVER, INFO, "the other server at the address of $1 is gone", \
 	  "%1 的地址上已没有其他服务器", .sent = true, \
 	  .title = {"the other server at a member's address is gone", "成员地址上的其他服务器已消失"}, \

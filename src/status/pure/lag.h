@@ -64,10 +64,10 @@ extern int64_t ha_lag_rate(const HaLagRing *ring, HaUs now_us, HaUs window_us);
 	X(STALLED, "stalled", "connected, but it takes no WAL") \
 	X(PAUSED, "paused", "its replay is paused") \
 	X(NO_RECEIVER, "no_receiver", "nothing connects it with its source of WAL") \
-	X(WAL_MISSING, "wal_missing", "its source has removed WAL that it needs: it must be made anew") \
+	X(WAL_MISSING, "wal_missing", "its source has removed WAL that it needs, so it must be cloned") \
 	X(ARCHIVE_ONLY, "archive_only", "it reads the archive and has no source to stream from") \
 	X(JOINING, "joining", "its WAL is not compared with the leader's yet") \
-	X(UNKNOWN, "unknown", "nobody has heard of it lately, or nobody knows the primary")
+	X(UNKNOWN, "unknown", "it has not answered lately, or the primary is unknown")
 
 typedef enum HaLagState
 {

@@ -137,6 +137,8 @@ ha_readiness(const HaStatus *status, HaId *best)
 	if (ha_config_arbiter(config) & config->voters &
 		(~left | ~status->reaches | (first != NULL ? first->unreachable : 0)))
 		return HA_READINESS_NO_ETCD;
+	if (ha_set_count(config->voters) == 2 && ha_set_has(config->voters, status->id))
+		return HA_READINESS_TWO_VOTERS;
 	if (!ha_quorum_joint(config, left, config->voters, config->voters_previous))
 		return (ha_config_arbiter(config) & config->voters) != 0 ? HA_READINESS_NONE_READY : HA_READINESS_NO_MAJORITY;
 	if (first == NULL)

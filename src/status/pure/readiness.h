@@ -12,33 +12,35 @@
 
 /* code, reason and remedy in English and Chinese. Events carry the number of a row, so add new rows at the end. */
 #define HA_READINESS_LIST(X) \
-	X(READY, "a failure of the leader would fail over", "主库故障时可以自动切换", NULL, NULL) \
-	X(UNKNOWN, "this member does not lead: it can't know", "本节点不是主库，无法判断", NULL, NULL) \
-	X(PAUSED, "automatic failover is paused", "自动切换已暂停", "pg_haops resume ends the pause", \
-	  "运行 pg_haops resume") \
-	X(NO_STANDBY, "no other data member may lead", "没有其他可以成为主库的数据节点", \
-	  "add a standby with pg_haops join, or give one a priority above 0", \
+	X(READY, "automatic failover is possible", "主库故障时可以自动切换", NULL, NULL) \
+	X(UNKNOWN, "unknown, because this member is not the leader", "本节点不是主库，无法判断", NULL, NULL) \
+	X(PAUSED, "automatic failover is paused", "自动切换已暂停", "run pg_haops resume", "运行 pg_haops resume") \
+	X(NO_STANDBY, "no standby is allowed to become the leader", "没有其他可以成为主库的数据节点", \
+	  "add a standby with pg_haops join, or set a standby's priority above 0", \
 	  "用 pg_haops join 添加备库，或把某个备库的优先级设为大于 0") \
-	X(NO_MAJORITY, "too few members answer: without the leader there would be no majority", \
-	  "在线成员不足：失去主库后将没有多数派", "start the members that do not answer, or add a witness", \
-	  "启动没有应答的成员，或添加见证节点") \
-	X(NONE_READY, "no standby that answers is fit to take over: each is behind, blocked or not joined yet", \
-	  "在线的备库都不适合接管：落后、受阻或尚未加入", \
-	  "start the standbys that are down, fix what blocks them, or let them catch up", \
-	  "启动已宕机的备库，排除备库受阻的原因，或等待它追上") \
-	X(NO_DATA_QUORUM, "too few synchronous standbys answer: one that holds every commit might be missing", \
-	  "在线的同步备库不足：可能缺少持有全部已提交事务的节点", "start the synchronous standbys that do not answer", \
+	X(NO_MAJORITY, "if the leader fails, too few voters are running to elect a new one", \
+	  "在线的投票成员不足，主库故障后无法选出新主库", "start the members that do not answer", "启动没有应答的成员") \
+	X(NONE_READY, "no standby is ready to take over: each is down, behind, blocked or still joining", \
+	  "没有可以接管的备库：备库均已宕机、落后、受阻或尚未完成加入", \
+	  "start the standbys that are down, fix what blocks them, or wait until they have caught up", \
+	  "启动已宕机的备库，排除备库受阻的原因，或等待备库追上主库") \
+	X(NO_DATA_QUORUM, "too few synchronous standbys answer to guarantee that a new leader has every commit", \
+	  "在线的同步备库不足，无法保证新主库包含全部已提交事务", "start the synchronous standbys that do not answer", \
 	  "启动没有应答的同步备库") \
-	X(LAGGING, "every standby that could take over lacks commits older than pg_haops.max_failover_loss", \
-	  "所有可接管的备库都缺少早于 pg_haops.max_failover_loss 的已提交事务", \
-	  "let a standby catch up, or raise pg_haops.max_failover_loss", \
+	X(LAGGING, "every standby that could take over is further behind than pg_haops.max_failover_loss allows", \
+	  "所有可接管的备库的延迟都超过了 pg_haops.max_failover_loss", \
+	  "wait until a standby has caught up, or raise pg_haops.max_failover_loss", \
 	  "等待备库追上，或调大 pg_haops.max_failover_loss") \
-	X(DISCONNECTED, "the other members cannot reach each other: without the leader there would be no majority", \
-	  "其他成员之间无法互相连接：失去主库后将没有多数派", "check the network between the members", \
+	X(DISCONNECTED, "the other members cannot connect to each other, so they could not elect a new leader", \
+	  "其他成员之间无法互相连接，主库故障后无法选出新主库", "check the network between the members", \
 	  "检查成员之间的网络") \
 	X(MANUAL, "failover is manual, because only the leader votes", "只有主库参与投票，故障切换需手动执行", NULL, NULL) \
-	X(NO_ETCD, "no standby could be elected without etcd", "没有 etcd 时无法选出新主库", \
-	  "make etcd available to every server", "请恢复各服务器对 etcd 的访问")
+	X(NO_ETCD, "etcd is not available, and a standby cannot be elected without it", "etcd 不可用，无法选出新主库", \
+	  "make etcd available to every server", "请恢复各服务器对 etcd 的访问") \
+	X(TWO_VOTERS, "automatic failover needs 3 voters, but this cluster has 2", \
+	  "自动切换需要 3 个投票成员，而本集群只有 2 个", \
+	  "add a witness with pg_haops witness, or a third node with pg_haops join", \
+	  "用 pg_haops witness 添加见证节点，或用 pg_haops join 添加第三个数据节点")
 
 typedef enum HaReadiness
 {

@@ -1,21 +1,24 @@
 /*
  * translation.c: see translation.h.
  */
+#include "status/pure/blocks.h"
+#include "status/pure/readiness.h"
 #include "status/pure/translation.h"
 
 #include <stdio.h>
 #include <string.h>
 
 /* A message nests its cause, which may nest another. The limit bounds the work that a foreign text can cause. */
-#define DEPTH_MAX 8
+#define DEPTH_MAX 12
 
 /* A message that was cut is recognized only by this many characters of its format, so that no other one is shown. */
 #define CUT_MATCH_MIN 20
 
-const HaTranslation *const ha_translations[] =
-	{ha_translations_backup,   ha_translations_command, ha_translations_common,
-	 ha_translations_doctor,   ha_translations_member,	ha_translations_notify,
-	 ha_translations_settings, ha_translations_system,	NULL};
+const HaTranslation *const ha_translations[] = {ha_translations_backup,	 ha_translations_command,
+												ha_translations_common,	 ha_translations_doctor,
+												ha_translations_inspect, ha_translations_member,
+												ha_translations_notify,	 ha_translations_settings,
+												ha_translations_system,	 NULL};
 
 typedef struct Span
 {
@@ -38,6 +41,7 @@ typedef struct Arguments
 	Span value[HA_TRANSLATION_ARGS_MAX];
 	bool verbatim[HA_TRANSLATION_ARGS_MAX];
 	int count;
+	Span rest; /* This follows a format that is a prefix. */
 } Arguments;
 
 /* Returns the letter of the conversion that begins at `percent`. */
@@ -107,6 +111,8 @@ match_format(const char *format, Span text, Arguments *args)
 
 	while (match.at != text.end || (*match.format != '\0' && !(text.cut && match.literals >= CUT_MATCH_MIN)))
 	{
+		if (*match.format == '\0' && match.format - format >= 2 && strcmp(match.format - 2, ": ") == 0)
+			break;
 		if (match_next(&match, &retry, text, args))
 			continue;
 		if (retry.format == NULL || retry.at == text.end)
@@ -115,6 +121,7 @@ match_format(const char *format, Span text, Arguments *args)
 		match = retry;
 	}
 	args->count = match.count;
+	args->rest = (Span){match.at, text.end, text.cut};
 	if (match.count > 0 && args->value[match.count - 1].end == text.end)
 		args->value[match.count - 1].cut = text.cut;
 	return match.literals;
@@ -153,6 +160,67 @@ add_span(HaText *text, Span span)
 	ha_text_add(text, bytes);
 }
 
+static bool
+is_text(Span span, const char *text)
+{
+	size_t length = (size_t) (span.end - span.start);
+
+	return text != NULL && strlen(text) == length && memcmp(span.start, text, length) == 0;
+}
+
+/* Messages quote blocks and reasons for "not ready", whose own tables have the Chinese. Returns NULL for others. */
+static const char *
+find_in_catalogs(Span text)
+{
+	for (uint32_t bit = 0; bit < HA_BLOCK_BITS; bit++)
+	{
+		if (is_text(text, ha_block_text(bit, HA_LANGUAGE_EN)))
+			return ha_block_text(bit, HA_LANGUAGE_ZH);
+	}
+	for (HaReadiness readiness = 0; readiness < HA_READINESS_COUNT; readiness++)
+	{
+		if (is_text(text, ha_readiness_text(readiness, HA_LANGUAGE_EN)))
+			return ha_readiness_text(readiness, HA_LANGUAGE_ZH);
+	}
+	return NULL;
+}
+
+static const char *const separators[][HA_LANGUAGE_COUNT] = {{"\n", "\n"}, {"; ", "；"}, {": ", "："}};
+enum
+{
+	NEW_LINE,
+	SEMICOLON,
+	COLON,
+	NO_SEPARATOR
+};
+
+/* Returns NULL if the message does not contain the separator. */
+static const char *
+find_separator(Span message, int kind)
+{
+	const char *at = strstr(message.start, separators[kind][HA_LANGUAGE_EN]);
+
+	return at != NULL && at + strlen(separators[kind][HA_LANGUAGE_EN]) <= message.end ? at : NULL;
+}
+
+/* A message is split at its strongest separator, unless it is a name with a colon and one known message. */
+static int
+choose_separator(Span message)
+{
+	const char *colon = find_separator(message, COLON);
+	const char *semicolon = find_separator(message, SEMICOLON);
+	Arguments ignored;
+
+	if (find_separator(message, NEW_LINE) != NULL)
+		return NEW_LINE;
+	if (semicolon == NULL)
+		return colon != NULL ? COLON : NO_SEPARATOR;
+	if (colon != NULL && colon < semicolon &&
+		find_translation((Span){colon + 2, message.end, message.cut}, &ignored) != NULL)
+		return COLON;
+	return SEMICOLON;
+}
+
 /* NOLINTBEGIN(misc-no-recursion): messages nest, and DEPTH_MAX bounds the recursion. */
 
 static bool add_chinese(HaText *text, Span message, int depth);
@@ -176,35 +244,49 @@ add_row(HaText *text, const char *chinese, const Arguments *args, int depth)
 			(void) add_chinese(text, args->value[index], depth + 1);
 		chinese += length;
 	}
+	if (args->rest.start != args->rest.end)
+		(void) add_chinese(text, args->rest, depth + 1);
 }
 
 /* Returns whether any part of the message has a translation. */
 static bool
 add_chinese(HaText *text, Span message, int depth)
 {
-	static const char *const separators[][HA_LANGUAGE_COUNT] = {{"\n", "\n"}, {"; ", "；"}, {": ", "："}};
 	Arguments args = {.count = 0};
-	const HaTranslation *row = depth < DEPTH_MAX ? find_translation(message, &args) : NULL;
+	const HaTranslation known = {NULL, find_in_catalogs(message)};
+	const HaTranslation *row = known.chinese != NULL ? &known :
+		depth < DEPTH_MAX							 ? find_translation(message, &args) :
+													   NULL;
+	int kind = row == NULL && depth < DEPTH_MAX ? choose_separator(message) : NO_SEPARATOR;
+	Span rest = message;
+	bool translated;
 
 	if (row != NULL)
+		add_row(text, row->chinese, &args, depth);
+	else if (kind == NO_SEPARATOR)
+		add_span(text, message);
+	if (kind == NO_SEPARATOR)
+		return row != NULL;
+	rest.start = find_separator(message, kind);
+	translated = add_chinese(text, (Span){message.start, rest.start, false}, depth + 1);
+
+	/* The format of an optional clause begins with its semicolon. */
+	row = kind == SEMICOLON ? find_translation(rest, &args) : NULL;
+	if (row != NULL && row->english[0] == ';')
 	{
 		add_row(text, row->chinese, &args, depth);
 		return true;
 	}
-	for (size_t i = 0; depth < DEPTH_MAX && i < sizeof(separators) / sizeof(separators[0]); i++)
-	{
-		const char *separator = strstr(message.start, separators[i][HA_LANGUAGE_EN]);
-		size_t length = strlen(separators[i][HA_LANGUAGE_EN]);
-		bool translated;
+	ha_text_add(text, separators[kind][translated ? HA_LANGUAGE_ZH : HA_LANGUAGE_EN]);
+	rest.start += strlen(separators[kind][HA_LANGUAGE_EN]);
 
-		if (separator == NULL || separator + length > message.end)
-			continue;
-		translated = add_chinese(text, (Span){message.start, separator, false}, depth + 1);
-		ha_text_add(text, separators[i][translated ? HA_LANGUAGE_ZH : HA_LANGUAGE_EN]);
-		return add_chinese(text, (Span){separator + length, message.end, message.cut}, depth + 1) || translated;
+	/* PostgreSQL puts two blanks after the severity of an error. */
+	if (rest.start < rest.end && *rest.start == ' ')
+	{
+		ha_text_add(text, " ");
+		rest.start++;
 	}
-	add_span(text, message);
-	return false;
+	return add_chinese(text, rest, depth + 1) || translated;
 }
 
 /* NOLINTEND(misc-no-recursion) */

@@ -24,6 +24,7 @@ extern const HaTranslation ha_translations_backup[];
 extern const HaTranslation ha_translations_command[];
 extern const HaTranslation ha_translations_common[];
 extern const HaTranslation ha_translations_doctor[];
+extern const HaTranslation ha_translations_inspect[];
 extern const HaTranslation ha_translations_member[];
 extern const HaTranslation ha_translations_notify[];
 extern const HaTranslation ha_translations_settings[];
@@ -34,7 +35,8 @@ extern const HaTranslation *const ha_translations[];
 
 /*
  * Adds a message in a language. Arguments are translated too, unless they stand in double quotes, and so are the parts
- * of a text between "; " and ": ". With `cut`, the end of the message may be missing.
+ * of a text between "; " and ": ". A format that ends with ": " is a prefix of its cause. With `cut`, the end of the
+ * message may be missing.
  */
 extern void ha_translate(HaText *text, const char *message, HaLanguage language, bool cut);
 

@@ -162,6 +162,7 @@ const HaTranslation ha_translations_notify[] = {
 	 "%1 带有 clone-from 标签，因此从该成员而不是主库复制"},
 	{"could not copy from %s: %s", "无法从 %1 复制：%2"},
 	{"copied %d %% of %s, %s/s", "已复制 %1%，共 %2，%3/s"},
+	{"copied %d %% of %s, %s/s, %s left", "已复制 %1%，共 %2，%3/s，剩余 %4"},
 	{"the data directory is ready to start as a standby of member %u, term %llu",
 	 "数据目录已就绪，将作为成员 %1（任期 %2）的备库启动"},
 

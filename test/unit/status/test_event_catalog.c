@@ -13,6 +13,7 @@
 #include "status/pure/cluster_event.h"
 #include "status/pure/event_decode.h"
 #include "status/pure/glossary.h"
+#include "status/pure/readiness.h"
 #include "status/pure/verdict.h"
 
 static bool
@@ -74,6 +75,35 @@ test_released_rows_stay(void **state)
 	assert_int_equal(hash, 0xF8CC0508);
 }
 
+static uint32_t
+hash_details(uint32_t hash, HaEventCode code, uint32_t first, uint32_t last)
+{
+	HaEventText pattern;
+
+	for (uint32_t detail = first; detail <= last; detail++)
+	{
+		if (!ha_event_stored_pattern(code, detail, &pattern))
+			continue;
+		for (const char *at = pattern.text; *at != '\0'; at++)
+			hash = hash * 31 + (uint32_t) *at;
+	}
+	return hash;
+}
+
+/* The hash is that of release 1.1. If this fails, add the old text of the reworded detail to event_stored.c. */
+static void
+test_released_details_stay(void **state)
+{
+	uint32_t hash = hash_details(0, HA_EV_ROLE, 0, HA_EVENT_DETAILS_MAX - 1);
+
+	(void) state;
+	hash = hash_details(hash, HA_EV_NOT_READY, 0, HA_READINESS_NO_ETCD);
+	hash = hash_details(hash, HA_EV_STUCK, 0, 24);
+	hash = hash_details(hash, HA_EV_STUCK, HA_STALL_WAL, HA_STALL_LOG);
+	hash = hash_details(hash, HA_EV_DISCARDED, 0, HA_WAL_KEPT_AT_PATH);
+	assert_int_equal(hash, 0xEFB7E10B);
+}
+
 static void
 test_reworded(void **state)
 {
@@ -115,8 +145,8 @@ test_cut_anywhere(void **state)
 		HaEventRecord read = ha_event_from_text(made.kind, made.severity, made.text);
 
 		assert_int_equal(read.code, HA_EV_CANT_REJOIN);
-		assert_string_equal(ha_event_message(&made, HA_LANGUAGE_EN).text, made.text);
-		assert_string_equal(ha_event_message(&read, HA_LANGUAGE_EN).text, made.text);
+		assert_string_equal(ha_event_arg(&read, 1).text, ha_event_arg(&made, 1).text);
+		assert_non_null(strstr(ha_event_message(&read, HA_LANGUAGE_EN).text, ha_event_arg(&made, 1).text));
 	}
 }
 
@@ -187,10 +217,15 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_every_row),	 cmocka_unit_test(test_released_rows_stay),
-		cmocka_unit_test(test_reworded),	 cmocka_unit_test(test_discarded_commits_of_old_members),
-		cmocka_unit_test(test_cut_anywhere), cmocka_unit_test(test_hook_output_stays_out),
-		cmocka_unit_test(test_protocols),	 cmocka_unit_test(test_newer_release),
+		cmocka_unit_test(test_every_row),
+		cmocka_unit_test(test_released_rows_stay),
+		cmocka_unit_test(test_released_details_stay),
+		cmocka_unit_test(test_reworded),
+		cmocka_unit_test(test_discarded_commits_of_old_members),
+		cmocka_unit_test(test_cut_anywhere),
+		cmocka_unit_test(test_hook_output_stays_out),
+		cmocka_unit_test(test_protocols),
+		cmocka_unit_test(test_newer_release),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -106,6 +106,16 @@ test_majority(void **state)
 	expect(HA_READINESS_NO_MAJORITY, 0);
 }
 
+/* Both nodes answer, so the reason must not say that members are missing. */
+static void
+test_two_voters(void **state)
+{
+	(void) state;
+	status.config.member_count = status.summary_count = 2;
+	status.config.voters = ha_set_of(1) | ha_set_of(2);
+	expect(HA_READINESS_TWO_VOTERS, 2);
+}
+
 static void
 test_blocked_standby(void **state)
 {
@@ -191,6 +201,7 @@ main(void)
 		cmocka_unit_test_setup(test_paused, start),
 		cmocka_unit_test_setup(test_nobody_else_may_lead, start),
 		cmocka_unit_test_setup(test_majority, start),
+		cmocka_unit_test_setup(test_two_voters, start),
 		cmocka_unit_test_setup(test_blocked_standby, start),
 		cmocka_unit_test_setup(test_data_quorum, start),
 		cmocka_unit_test_setup(test_the_furthest_wins, start),
