@@ -40,7 +40,7 @@ ha_clone_hear(void *self, const char *line)
 	uint64_t done = strtoull(line, &rest, 10) * 1024; /* "123/4567 kB (2%)" */
 	uint64_t all = *rest == '/' ? strtoull(rest + 1, NULL, 10) * 1024 : 0;
 	uint64_t speed;
-	char text[128];
+	char text[192];
 
 	if (percent < 0 || progress->teller.tell == NULL || progress->told == 100 ||
 		(percent < progress->told + TELL_PERCENT && percent != 100 && now_us - progress->told_us < TELL_US))
