@@ -73,7 +73,8 @@ my ($tree) = $server->sql('n1', 'SELECT tree FROM haops.lock_tree');
 is($tree, at('holder')->pid . "\n└ " . at('first')->pid . "\n  └ " . at('second')->pid . "\n    └ " . at('third')->pid,
 	'the tree as it is drawn');
 like(sql("SELECT concat_ws('|', pid, blocked, coalesce(remedy, 'none'), remedy_note) FROM haops.blockers"),
-	qr/^@{[ at('holder')->pid ]}\|3\|none\|.*it may go on/, 'a blocker that wrote a moment ago: it is not to be ended');
+	qr/^@{[ at('holder')->pid ]}\|3\|none\|.*its client may continue/,
+	'a blocker that wrote a moment ago: it is not to be ended');
 like(sql("SELECT statement FROM haops_internal.remedy('client backend', " . at('holder')->pid .
 	", NULL, 'idle in transaction', NULL, '6 minutes')"),
 	qr/^SELECT pg_terminate_backend\(pid\) FROM pg_stat_get_activity\(\d+\) WHERE state_change = '/,
@@ -118,7 +119,7 @@ at('victim')->begin('UPDATE t SET t = 8 WHERE i = 2');
 at('victim')->until_waiting;
 is(chains(), "victim<it's<it's:1", 'LK3 a prepared transaction is the root, by its name');
 like(sql("SELECT concat_ws('|', pid, gid, username, kind, blocked, xact_age < interval '1 minute', remedy, remedy_note)
-	FROM haops.blockers"), qr/^it's\|postgres\|prepared transaction\|1\|t\|ask its transaction manager/,
+	FROM haops.blockers"), qr/^it's\|postgres\|prepared transaction\|1\|t\|ask the transaction manager/,
 	'LK3 ... with owner, age and who knows how it is to end');
 like(sql('SELECT tree FROM haops.lock_tree LIMIT 1'), qr/^prepared 'it''s'$/, 'LK3 ... and in the tree');
 sql('ROLLBACK PREPARED \'it\'\'s\'');
@@ -139,8 +140,8 @@ at('three')->begin('SELECT pg_advisory_lock(-5)');
 at('three')->until_waiting;
 is(waits('target'), "advisory lock 42\nadvisory lock (-1, 7)\nadvisory lock -5",
 	'LK7 advisory locks, as they were asked for');
-is(sql("SELECT concat_ws('|', blocked, coalesce(remedy, 'none'), left(remedy_note, 25)) FROM haops.blockers"),
-	'3|none|it holds an advisory lock',
+is(sql("SELECT concat_ws('|', blocked, coalesce(remedy, 'none'), left(remedy_note, 34)) FROM haops.blockers"),
+	'3|none|the session holds an advisory lock',
 	'LK7 ... whose holder is not to be ended: its application wants the others to wait');
 over();
 
@@ -172,7 +173,8 @@ at('impatient')->begin('ALTER TABLE old ADD COLUMN later int');
 at('impatient')->until_waiting;
 is(waits('blocker_kind'), 'autovacuum worker (to prevent wraparound)',
 	'LK10 autovacuum is a blocker like others, and says whether it yields');
-is(sql("SELECT remedy IS NULL, remedy_note FROM haops.blockers"), 't|let it end: it would be started anew at once',
+is(sql("SELECT remedy IS NULL, remedy_note FROM haops.blockers"),
+	't|let this autovacuum finish: it prevents wraparound, and restarts at once if terminated',
 	'LK10 ... and that ending it is no use');
 $session{impatient}->close;
 sql('ALTER SYSTEM SET autovacuum = off');
@@ -192,7 +194,8 @@ at('c')->until_waiting;
 is(sql("SELECT concat_ws('|', count(*), bool_and(deadlock), count(root_pid)) FROM haops.lock_waits"), '3|t|0',
 	'LK12 a deadlock that was not found yet: no root');
 is(sql('SELECT count(*) FROM haops.lock_tree'), '3', 'LK12 ... of which each is drawn once');
-is(sql('SELECT remedy_note FROM haops.blockers'), 'a deadlock: PostgreSQL ends one of them after deadlock_timeout',
+is(sql('SELECT remedy_note FROM haops.blockers'),
+	'deadlock: PostgreSQL aborts one of the transactions after deadlock_timeout',
 	'LK12 ... and which ends by itself');
 over();
 

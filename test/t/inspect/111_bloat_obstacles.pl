@@ -89,7 +89,7 @@ is(bloat('multi', 'held_bytes, dead_bytes > 500000', q(part = 'table')), '0|t', 
 $old->do('BEGIN; LOCK TABLE t IN ACCESS EXCLUSIVE MODE');
 is(bloat('t', 'part, method, bytes, reclaimable_percent, note', q(part = 'table')),
 	'table|skipped|||locked by another session: not read', 'BL12 a locked table is skipped');
-is(bloat('t', 'method, note', q(part = 'total')), 'skipped|without 1 of 1 relations, which were not read',
+is(bloat('t', 'method, note', q(part = 'total')), 'skipped|1 of 1 relations were not read, and are not included',
 	'BL12 and there is no sum of it');
 is(bloat('t_btree', 'method', 'true'), 'read', 'BL12 an index of it can be read all the same');
 is(sql("$limit SELECT method FROM haops.table_bloat WHERE relation = 't'::regclass"), 'estimate',
@@ -105,7 +105,7 @@ $old->do('COMMIT');
 $other->finish;
 $other->do('COMMIT');
 $old->do('BEGIN; LOCK TABLE part_1 IN ACCESS EXCLUSIVE MODE');
-is(bloat('part', 'part, method, note', 'true'), 'partitions|read|without 1 of 2 relations, which were not read',
+is(bloat('part', 'part, method, note', 'true'), 'partitions|read|1 of 2 relations were not read, and are not included',
 	'BL12 a locked partition is left out of the sum, which says so');
 $old->do('COMMIT');
 is(bloat('t', 'count(DISTINCT method)', 'true'), 1, 'and everything is read when it is free again');
@@ -144,9 +144,9 @@ SQL
 $server->until_true(sub { ($server->sql('n2', $all) // '') eq sql($all) }, 'RT4 the standby says the same');
 pass('RT4 the standby says the same');
 is($server->sql('n2', q(SELECT method, note FROM haops.relation_bloat('u') WHERE part = 'table')),
-	'not estimated|unlogged: a standby does not have it', 'BL13 an unlogged table on a standby');
+	'not estimated|unlogged: a standby has no data for this relation', 'BL13 an unlogged table on a standby');
 is($server->sql('n2', q(SELECT method FROM haops.relation_bloat('unhinted') WHERE part = 'table' AND dead_bytes > 500000
-	AND note LIKE 'on a standby: %')), 'read', 'BL13 dead rows on a standby, with what is not known of them');
+	AND note LIKE 'measured on a standby: %')), 'read', 'BL13 dead rows on a standby, with what is not known of them');
 is($server->sql('n2', q(SELECT count(*) > 0 FROM haops.table_bloat)), 't', 'the ranking works on a standby');
 $server->stop('n2');
 
@@ -186,10 +186,10 @@ truncate($file{empty}, 0) or die $!;
 unlink($file{gone}) or die $!;
 $server->start('n1');
 
-like(bloat('checked', 'method, note', q(part = 'table')), qr/^read\|\d+ pages are damaged or can't be read$/,
+like(bloat('checked', 'method, note', q(part = 'table')), qr/^read\|\d+ pages are damaged or could not be read$/,
 	'pages with a wrong checksum are counted');
 is(bloat('checked', $almost_nothing, q(part = 'table')), 't', 'and the others are believed');
-like(bloat('gone', 'method, note', q(part = 'table')), qr/^not estimated\|1 pages are damaged or can't be read$/,
+like(bloat('gone', 'method, note', q(part = 'table')), qr/^not estimated\|1 pages are damaged or could not be read$/,
 	'a file that is gone');
 is(bloat('empty', 'method, bytes', q(part = 'table')), 'read|0', 'a file that is empty');
 is(bloat('cut', 'pages_total', q(part = 'table')), 5, 'a file that was cut short');

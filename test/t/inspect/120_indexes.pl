@@ -48,11 +48,11 @@ $writer->do('BEGIN; INSERT INTO t VALUES (0, 0, 0)');
 my $builder = $server->session('n1');
 $builder->begin('CREATE INDEX CONCURRENTLY t_slow ON t (b)');
 $server->until_true(sub { state_of('t_slow') =~ /^building: / }, 'an index that is being built');
-like(state_of('t_slow'), qr/^building: CREATE INDEX or REINDEX is at work: /, 'UN9 being built has not failed');
+like(state_of('t_slow'), qr/^building: CREATE INDEX or REINDEX is in progress: /, 'UN9 being built has not failed');
 is(sql("SELECT drop_statement FROM haops.invalid_indexes WHERE index = 't_slow'"), '', 'UN9 nothing drops it');
 $server->until_true(sub { ($server->sql_or_error('n2', "SELECT count(*) FROM haops.invalid_indexes") // 0) eq '1' },
 	'the standby has it');
-like(state_of('t_slow', 'n2'), qr/^unknown: being built or left over: only the primary knows/,
+like(state_of('t_slow', 'n2'), qr/^unknown: being built or left over from a failure: check on the primary/,
 	'UN9 a standby can\'t know whether somebody is building it');
 sql("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE query LIKE 'CREATE INDEX CONC%'");
 like($builder->error, qr/canceling statement/, 'the build is ended');
@@ -86,7 +86,8 @@ $server->until_true(sub { state_of('t_a_ccnew') ne '' }, 'the new one is there')
 like(state_of('t_a_ccnew'), qr/^(?:building|in progress): /, 'UN11 REINDEX CONCURRENTLY at work');
 sql("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE query LIKE 'REINDEX%'");
 $builder->error;
-like(state_of('t_a_ccnew'), qr/^leftover: REINDEX CONCURRENTLY failed .*; t_a is as it was$/, 'UN11 left behind');
+like(state_of('t_a_ccnew'), qr/^leftover: REINDEX CONCURRENTLY failed .*; the original index t_a is unchanged$/,
+	'UN11 left behind');
 is(sql("SELECT drop_statement FROM haops.invalid_indexes WHERE index = 't_a_ccnew'"),
 	'DROP INDEX CONCURRENTLY public.t_a_ccnew', 'UN11 it can go');
 is(invalid(), 't_a_ccnew leftover', 'UN11 the index named t_ccnew is well: names alone say nothing');

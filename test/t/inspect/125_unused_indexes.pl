@@ -87,12 +87,12 @@ like(field('drop_statement', 'parted_i'), qr/lock_timeout.*; DROP INDEX public.p
 	'UN7 a parent is not dropped concurrently');
 my $worker = $cluster->spawn('worker', qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port},
 	'-c', 'DO $$BEGIN LOOP PERFORM pg_sleep(0.1); COMMIT; END LOOP; END$$');
-ok($cluster->until_true(sub { field('warnings', 'parted_i') =~ /never idle/ }, 'it has run for long'),
+ok($cluster->until_true(sub { field('warnings', 'parted_i') =~ /busy for a long time/ }, 'it has run for long'),
 	'a procedure that loops may use any index');
 sql("SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE query LIKE 'DO %'");
 waitpid $worker, 0;
 my $odd = "SET pg_haops.unused_index_after = 0; SELECT %s FROM haops.unused_indexes WHERE index LIKE 't\\_expr%%'";
-is(sql(sprintf($odd, 'warnings[1]')), 'the statistics of its expressions are dropped with it',
+is(sql(sprintf($odd, 'warnings[1]')), 'dropping the index also drops the statistics of its expressions',
 	'what to think of first');
 is(sql(sprintf($odd, 'drop_statement')), qq{DROP INDEX CONCURRENTLY public."t_expr'""ession"}, 'an odd name');
 like(sql(sprintf($odd, 'create_statement')),
@@ -110,7 +110,7 @@ is(verdict('parted_j'), 'unused', 'UN7 the other one was not');
 cmp_ok(sql("SELECT scans FROM haops_internal.index_usage WHERE index_relation = 't_planned'::regclass"), '>', 0,
 	'UN5 planning alone counts as scans');
 is(verdict('t_planned'), 'hardly scanned', 'UN5 and is not taken for use');
-like(field('why', 't_planned'), qr/probably the planner/, 'UN5 it says why');
+like(field('why', 't_planned'), qr/probably only the planner/, 'UN5 it says why');
 is(sql("SELECT count(*) FROM haops_internal.index_usage WHERE last_scan IS NOT NULL") > 0 ? 'last' : 'no last',
 	sql("SHOW server_version_num") >= 160000 ? 'last' : 'no last', 'UN12 the last scan where the server knows it');
 sql('CREATE INDEX t_young ON t (a, b)');
@@ -190,13 +190,14 @@ my $replica = $cluster->dir . '/replica';
 $cluster->run_ok('pg_basebackup', '-h', $cluster->dir, '-p', $cluster->node($standby)->{port}, qw(-R -c fast -D),
 	$replica);
 $cluster->run_ok('pg_ctl', '-D', $replica, '-l', "$replica.log", '-o', '-p ' . HaOps::free_port(), 'start');
-ok($cluster->until_true(sub { field('warnings', 't_b') =~ /no member was not asked/ }, 'it is heard of'),
+ok($cluster->until_true(sub { field('warnings', 't_b') =~ /not a member was not sampled/ }, 'it is heard of'),
 	'a replica behind a standby may use it');
 $cluster->run_ok('pg_ctl', '-D', $replica, 'stop');
 
 $cluster->kill_postmaster($other);
 $cluster->until_true(sub { verdict('t_b') eq 'unknown' }, 'a member that is not heard');
-like(field('why', 't_b'), qr/^$other was not heard the last time: no connection: /, 'UN4 unknown, and why');
+like(field('why', 't_b'), qr/^could not get the last sample from $other: could not connect: /,
+	'UN4 unknown, and why');
 is(field('drop_statement', 't_b'), '', 'UN4 nothing drops it');
 is(verdict('t_a'), 'used on standbys only', 'UN4 what is known to be used stays so');
 $cluster->start($other);

@@ -43,7 +43,7 @@ $servers->plain_standby('n3', 'n2', "cluster_name = 'n3'");
 becomes('n1', "$lag_of 'n2'", qr/^streaming\|0\|00:00:00\|0$/, 'RP1 an idle primary: the standby lags by nothing');
 becomes('n2', "$lag_of 'n2'", qr/^streaming\|\|\|0$/, 'RP1 on the standby: level with its source');
 is(ask('n2', "SELECT note FROM haops.replication_lag WHERE this_server"),
-	'the position of the primary is not known here: see upstream_lag_bytes',
+	'this server does not know the primary\'s WAL position: see upstream_lag_bytes',
 	'RP7 whose lag to the primary is not known');
 
 # ---- Conflicts ----
@@ -68,7 +68,7 @@ becomes('n2', "$lag_of 'n2'", qr/^paused\|\|\|[1-9]\d{5,}$/, 'RP6 paused is a st
 becomes('n1', "SELECT lag_bytes > 1000000, lag > '1.5 s' AND lag < '60 s' FROM haops.replication_lag
 	WHERE standby = 'n2'", qr/^t\|t$/, 'RP6 the primary counts its bytes and its time');
 becomes('n2', "SELECT state, lag_bytes, upstream_lag_bytes, note FROM haops.replication_lag WHERE standby = 'n3'",
-	qr/^streaming\|\|0\|the position of the primary is not known/,
+	qr/^streaming\|\|0\|this server does not know the primary's WAL position/,
 	'RP7 a cascade behind a paused standby is not before it');
 becomes('n3', "$lag_of 'n3'", qr/^streaming\|\|\|0$/, 'RP7 nor by its own word');
 ask('n2', 'SELECT pg_wal_replay_resume()');
@@ -90,7 +90,7 @@ mkdir "$servers->{dir}/$_" for qw(wal1 wal2);
 my @archivers = map { $servers->spawn($_, 'pg_receivewal', '-D', "$servers->{dir}/$_", '-h', $servers->{dir}, '-p',
 		$servers->node('n1')->{port}, '-U', 'postgres', '--no-loop', '-s', 1) } qw(wal1 wal2);
 becomes('n1', "SELECT count(DISTINCT standby), count(replay_lsn), min(note) FROM haops.replication_lag
-	WHERE standby ~ '^pg_receivewal'", qr/^2\|0\|it receives WAL but does not replay it$/,
+	WHERE standby ~ '^pg_receivewal'", qr/^2\|0\|receives WAL but does not replay it$/,
 	'RP15 two of one name are told apart');
 ask('n1', "SELECT pg_logical_emit_message(true, 'a', 'b')");
 becomes('n1', "SELECT DISTINCT state, flush_lag_bytes FROM haops.replication_lag WHERE standby ~ '^pg_receivewal'",
@@ -108,25 +108,26 @@ kill 'TERM', $backup;
 
 $servers->stop('n2');
 becomes('n1', "SELECT state, lag_bytes, lag, note FROM haops.replication_lag WHERE standby = 'n2'",
-	qr/^no_receiver\|\|\|its slot is not in use/, 'RP2 a standby that is gone: a state, no number');
+	qr/^no_receiver\|\|\|the standby's slot is not in use/, 'RP2 a standby that is gone: a state, no number');
 becomes('n3', "SELECT state, lag_bytes, lag, upstream_lag_bytes, note FROM haops.replication_lag WHERE this_server",
-	qr/^no_receiver\|\|\|\|the WAL receiver ended with: .*connect/, 'RP2 nor on the one that lost its source, and why');
+	qr/^no_receiver\|\|\|\|the WAL receiver exited with: .*connect/,
+	'RP2 nor on the one that lost its source, and why');
 write_mb(8);
 is(ask('n1', "SELECT state, severity, safe_bytes < 0, time_to_loss FROM haops.replication_slots WHERE slot = 'n2'"),
 	'losing|critical|t|00:00:00', 'RP9 below zero is critical');
 becomes('n1', 'SELECT state, severity, ready_files FROM haops.wal_archiving', qr/^done\|ok\|0$/,
 	'RP12 all is archived');
 ask('n1', 'CHECKPOINT');
-my $again = 'its standby or subscription must be created again';
+my $again = "the slot's standby or subscription must be created again";
 is(ask('n1', "SELECT state, severity, retained_bytes, note FROM haops.replication_slots WHERE slot = 'n2'"),
 	ask('n1', 'SELECT current_setting(\'server_version_num\')::int >= 170000') eq 't'
 	? "lost|critical||invalidated: wal_removed; $again"
-	: "lost|critical||the WAL that it needs was removed; $again", 'RP3 a lost slot stays in sight');
+	: "lost|critical||WAL that the slot needs was removed; $again", 'RP3 a lost slot stays in sight');
 is(ask('n1', "SELECT state, lag_bytes FROM haops.replication_lag WHERE slot = 'n2'"), 'wal_missing|',
 	'RP3 and so does its standby');
 $servers->start('n2');
 becomes('n2', "SELECT state, note FROM haops.replication_lag WHERE this_server",
-	qr/^wal_missing\|the WAL receiver ended with: .*(?:already been removed|can no longer access)/,
+	qr/^wal_missing\|the WAL receiver exited with: .*(?:already been removed|can no longer access)/,
 	'RP4 the standby knows that its WAL is gone');
 becomes('n1', "SELECT DISTINCT state FROM haops.replication_lag WHERE 'n2' IN (slot, standby)", qr/^wal_missing$/,
 	'RP4 and the primary does');
@@ -158,7 +159,7 @@ becomes('n2', 'SELECT state, timeline FROM haops.replication_lag WHERE this_serv
 becomes('n3', "$lag_of 'n2'", qr/^streaming\|0\|00:00:00\|0$/, 'RP16 that of its primary');
 follow('n2', 'n1');
 becomes('n2', 'SELECT state, timeline, note FROM haops.replication_lag WHERE this_server',
-	qr/^no_receiver\|2\|the WAL receiver ended with: .*timeline 1.* behind recovery timeline 2/,
+	qr/^no_receiver\|2\|the WAL receiver exited with: .*timeline 1.* behind recovery timeline 2/,
 	'RP16 a source of another timeline');
 
 # ---- A logical slot ----
@@ -212,7 +213,8 @@ $receiver = ask('n4', "SELECT pid FROM haops.replication_lag WHERE this_server")
 kill 'STOP', $receiver;
 write_mb(1);
 is(ask('n1', "SELECT lag_bytes > 1000000, lag, note FROM haops.replication_lag WHERE standby = 'n4'"),
-	't||the lag in time needs pg_haops in shared_preload_libraries', 'RP8 bytes are, the time is not known');
+	't||measuring the lag in time requires pg_haops in shared_preload_libraries',
+	'RP8 bytes are, the time is not known');
 kill 'CONT', $receiver;
 
 undef $servers;

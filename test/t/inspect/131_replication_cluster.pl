@@ -53,7 +53,7 @@ is(ask($leader, 'SELECT count(*), count(*) FILTER (WHERE this_server) FROM haops
 is(ask($middle, "SELECT string_agg(standby || ':' || this_server || ':' || upstream, ',' ORDER BY standby)
 	FROM haops.replication_lag"), "$middle:true:$leader,outside:false:$middle", 'itself and the cascade on a standby');
 is(ask('outside', row_of('outside', 'state, lag_bytes, lag, upstream_lag_bytes, note')),
-	'streaming|||0|the position of the primary is not known here: see upstream_lag_bytes',
+	'streaming|||0|this server does not know the primary\'s WAL position: see upstream_lag_bytes',
 	'RP7 the cascade itself can\'t know, and says so');
 
 # ---- A paused one in the middle ----
@@ -94,7 +94,7 @@ $cluster->until_true(
 		ask($leader, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication WHERE application_name = '$middle'");
 		return $cluster->log_of($middle) =~ /rejects replication connection/;
 	}, 'it is locked out');
-becomes($middle, row_of($middle, 'state, note'), qr/^no_receiver\|the WAL receiver ended with: .*connect/,
+becomes($middle, row_of($middle, 'state, note'), qr/^no_receiver\|the WAL receiver exited with: .*connect/,
 	'RP2 cut off, and why');
 write_mb(3);
 becomes($_, row_of($middle, "state, lag_bytes > 3000000, lag > '1 s'"), qr/^no_receiver\|t\|t$/,
@@ -109,7 +109,7 @@ becomes($leader, row_of($middle), $level, 'it follows again');
 
 $cluster->stop('outside');
 $cluster->stop($other);
-becomes($leader, row_of($other, 'state, lag_bytes, lag, note'), qr/^unknown\|\|\|it does not answer$/,
+becomes($leader, row_of($other, 'state, lag_bytes, lag, note'), qr/^unknown\|\|\|the standby does not answer$/,
 	'RP2 a member that is gone: no number');
 $cluster->start($other);
 becomes($leader, row_of($other), $level, 'it is back');
@@ -140,7 +140,7 @@ ask($new, 'CHECKPOINT');
 $cluster->start($left);
 becomes($_, row_of($left, 'state, lag_bytes > 16000000'), qr/^wal_missing\|t$/,
 	'RP4 the WAL that it needs is gone, and both know') for $new, $left;
-like(ask($left, row_of($left, 'note')), qr/the WAL receiver ended with: .*removed/, 'RP4 in the words of its source');
+like(ask($left, row_of($left, 'note')), qr/the WAL receiver exited with: .*removed/, 'RP4 in the words of its source');
 $cluster->stop($left);
 $left = $leader;
 

@@ -133,7 +133,7 @@ for my $what (sort keys %statement)
 is(sql("SELECT rolsuper FROM pg_roles WHERE rolname = 'mallory'"), 'f', 'ST5 mallory gained nothing');
 is(sql('SELECT count(*) FROM t'), '20000', 'ST5 and nothing was lost');
 
-like(refused('SELECT % AS su FROM mal.by_export', 'mallory'), qr/^refused: a superuser ran it/,
+like(refused('SELECT % AS su FROM mal.by_export', 'mallory'), qr/^refused: a superuser ran the statement/,
 	q{ST5 a superuser's statement is not for a monitor});
 like(refused('SELECT % AS su FROM mal.by_export', 'postgres'), qr/^refused: .*lo_export/,
 	q{ST5 for a superuser neither, when something would run});
@@ -198,7 +198,7 @@ for my $text (@texts)
 	like($answer, qr/^planned\|.*cost=/, "ST9 $text");
 }
 like(plan_of('SELECT%n IN (%'), qr/ANY|\$/, 'ST10 a list of constants');
-like(explained('watcher', 'note', id('SELECT%generate_series%days%')), qr/is taken as integer/,
+like(explained('watcher', 'note', id('SELECT%generate_series%days%')), qr/is assumed to be of type integer/,
 	'ST9 what was guessed is said');
 
 sql('CREATE TABLE parts (k int, v text) PARTITION BY RANGE (k);
@@ -236,7 +236,7 @@ sql('SET ROLE alice; SET search_path = public; SET geqo_threshold = 2; SELECT co
 my $any_order = 'SET geqo = off; SET join_collapse_limit = 100; SET from_collapse_limit = 100;';
 $begun = Time::HiRes::time();
 is(sql("$any_order SELECT state, note FROM haops.explain(@{[id('%AS joined FROM j1%')]})"),
-	'refused|it took longer than 5 s', 'ST14 planning itself has a limit');
+	'refused|planning took longer than 5 s', 'ST14 planning itself has a limit');
 cmp_ok(Time::HiRes::time() - $begun, '<', 12, 'ST14 that is kept');
 
 # ---- On a standby ----
@@ -259,7 +259,7 @@ sql('CREATE ROLE bob; GRANT SELECT ON t TO bob; SET ROLE bob; SELECT count(*) AS
 sql('SET ROLE alice; SELECT count(*) AS twice FROM public.t WHERE a = 1; SELECT count(*) AS twice FROM t WHERE a = 1');
 is(explained('watcher', '"user"', id('%AS twice FROM t%')), "alice\nbob", 'ST5 a row a role');
 sql('REVOKE ALL ON t FROM bob; DROP ROLE bob');
-like(refused('%AS twice FROM t%'), qr/^refused: the role that ran it was dropped/m,
+like(refused('%AS twice FROM t%'), qr/^refused: the role that ran the statement was dropped/m,
 	'ST5 nobody is left whose rights it could have');
 
 # Texts that no session leaves behind: the extension's function is one of ours from here on.
@@ -273,10 +273,10 @@ ALTER EXTENSION pg_stat_statements ADD FUNCTION pg_stat_statements(boolean);
 SQL
 my $next = 0;
 my @bad = (
-	['SELECT 1; DROP TABLE t', 'its text contains 2 statements'], ['', 'its text contains 0 statements'],
-	["COPY t TO PROGRAM 'id'", 'it is a command'], ["DO 'BEGIN END'", 'it is a command'],
-	['ALTER ROLE alice SUPERUSER', 'it is a command'], ['SELECT 1 INTO new FROM t', 'it is a command'],
-	['CREATE TABLE x AS SELECT 1', 'it is a command'], ['EXPLAIN ANALYZE DELETE FROM t', 'it is a command'],
+	['SELECT 1; DROP TABLE t', 'the query text contains 2 statements'], ['', 'the query text contains 0 statements'],
+	["COPY t TO PROGRAM 'id'", 'is a utility command'], ["DO 'BEGIN END'", 'is a utility command'],
+	['ALTER ROLE alice SUPERUSER', 'is a utility command'], ['SELECT 1 INTO new FROM t', 'is a utility command'],
+	['CREATE TABLE x AS SELECT 1', 'is a utility command'], ['EXPLAIN ANALYZE DELETE FROM t', 'is a utility command'],
 	['SELECT <insufficient privilege>', 'syntax error'],
 	['SELECT $1 FROM nowhere', 'relation "nowhere" does not exist'],
 	['SELECT $1, (((', 'syntax error'], ["SELECT 'no end", 'unterminated quoted string'],
@@ -292,10 +292,10 @@ for my $bad (@bad)
 sql(q{INSERT INTO texts VALUES ('alice'::regrole, 1, 100, 'SELECT 1'), ('alice'::regrole, 4711, 103, 'SELECT 1');
 	INSERT INTO texts SELECT 4711, oid, 101, 'SELECT 1' FROM pg_database WHERE datname = current_database();
 	INSERT INTO texts SELECT 'alice'::regrole, oid, 102, NULL FROM pg_database WHERE datname = current_database()});
-like(explained('watcher', 'note', 100), qr/it ran in database "template1": connect to that database/,
+like(explained('watcher', 'note', 100), qr/the statement ran in database "template1": connect to that database/,
 	'ST7 another database');
-like(explained('watcher', 'note', 101), qr/the role that ran it was dropped/, 'ST7 a role that is gone');
-like(explained('watcher', 'note', 102), qr/lost its text/, 'ST7 a text that is gone');
+like(explained('watcher', 'note', 101), qr/the role that ran the statement was dropped/, 'ST7 a role that is gone');
+like(explained('watcher', 'note', 102), qr/no longer has the text/, 'ST7 a text that is gone');
 like(explained('watcher', 'note', 103), qr/in a database that was dropped/, 'ST7 a database that is gone');
 is(sql('SELECT count(*) FROM t'), '20000', 'ST7 none of them ran');
 sql('DROP EXTENSION pg_stat_statements');

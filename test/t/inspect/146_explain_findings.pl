@@ -54,7 +54,8 @@ sql(q{CREATE TABLE task (owner int, status text, data jsonb, tenant int);
 	join('', map { "CREATE TABLE days_$_ PARTITION OF days FOR VALUES WITH (MODULUS 9, REMAINDER $_);" } 0 .. 8) .
 	'INSERT INTO days SELECT i, i FROM generate_series(1, 60000) i; GRANT SELECT ON task, days TO alice;
 	ANALYZE task, days');
-like(found("SELECT * FROM task WHERE $_", 'severity, advice'), qr/^not checked.*may use public.task_(open|ref).*\z/,
+like(found("SELECT * FROM task WHERE $_", 'severity, advice'),
+	qr/^not checked.*may use index public.task_(open|ref).*\z/,
 	"no index beside one that the real values may use: $_")
   for "owner = 5 AND status <> 'done'", "data ->> 'ref' = '77' AND tenant = 77";
 like(found('SELECT * FROM task WHERE tenant = 77'), qr/missing index/, 'but where none may');
@@ -102,9 +103,10 @@ unlike(found('SELECT t FROM secured WHERE many = 5'), qr/missing index/,
 is(found('SELECT k FROM parts WHERE v = 5'),
 	"sequential scan|public.parts|\nmissing index|public.parts|",
 	'ST16 partitions are one finding, without a statement that would keep all writers waiting');
-like(found('SELECT k FROM parts WHERE v = 5', 'advice'), qr/create an index on \(v\) of each partition/,
+like(found('SELECT k FROM parts WHERE v = 5', 'advice'), qr/create an index on \(v\) CONCURRENTLY on each partition/,
 	'ST16 ... but with advice');
-like(found('SELECT k FROM parts WHERE v = 6', 'figure'), qr/and 1 more like it/, 'ST16 which says how many they are');
+like(found('SELECT k FROM parts WHERE v = 6', 'figure'), qr/and 1 more similar node/,
+	'ST16 which says how many they are');
 like(found('SELECT t FROM big WHERE many = 9', "string_agg(figure, ';')"), qr/estimated: 5 rows of 100000/,
 	'ST16 the figure is an estimate, and says so');
 like(found('SELECT t FROM big WHERE many = 10', 'figure', 'SET max_parallel_workers_per_gather = 2;

@@ -38,7 +38,7 @@ $idle->do('COMMIT');
 $idle->do('BEGIN; UPDATE t SET i = 0 WHERE i = 1');
 is(holders(), 'session:idle', 'VA4 and a row that was written');
 like(sql("SELECT concat_ws('|', is_oldest, coalesce(remedy, 'none'), remedy_note) FROM haops.horizon"),
-	qr/^t\|none\|.*it may go on/, 'VA4 ... a moment ago: it is not to be ended');
+	qr/^t\|none\|.*its client may continue/, 'VA4 ... a moment ago: it is not to be ended');
 
 # ---- VA5 ----
 
@@ -59,7 +59,7 @@ $reader->do('COMMIT');
 $server->stop('n2');
 $server->until_true(sub { sql("SELECT count(*) FROM haops.horizon WHERE kind = 'slot' AND state = 'inactive'") eq '1' },
 	'the slot is left');
-like(sql('SELECT remedy_note FROM haops.horizon'), qr/start its standby/, 'VA5 a slot that nobody reads');
+like(sql('SELECT remedy_note FROM haops.horizon'), qr/start the slot's standby/, 'VA5 a slot that nobody reads');
 sql("SELECT pg_drop_replication_slot('n2')");
 
 # ---- VA10 ----
@@ -128,7 +128,7 @@ sql('INSERT INTO t DEFAULT VALUES; SELECT pg_stat_force_next_flush()');
 is(sql("SELECT num_nulls(live_rows, dead_rows) FROM haops.table_stats WHERE \"table\" = 't'"), 2,
 	'VA7 one row that comes after a crash does not make the others known');
 is(sql("SELECT concat_ws('|', dead_rows, note) FROM haops.autovacuum_queue WHERE \"table\" = 't'"),
-	'statistics were lost in a crash or by a reset: not known until the next VACUUM',
+	'statistics were lost in a crash or by a reset: the number of dead rows is not known until the next VACUUM',
 	'VA7 after a crash dead rows are unknown');
 sql('VACUUM t');
 is(sql("SELECT count(*) FROM haops.autovacuum_queue WHERE \"table\" = 't'"), '0', 'VA7 ... until the next VACUUM');

@@ -36,9 +36,9 @@ sql("SELECT pg_drop_replication_slot('never')");
 is(sql("SELECT concat_ws('|', xid_age > 1000000000, mxid_age > 1000000000, xid_percent, mxid_percent,
 		forced_vacuum_percent) FROM haops.wraparound WHERE database = 'postgres'"),
 	't|t|68.76|57.30|73.7', 'VA12 how far a database is, in percent');
-is(sql("SELECT concat_ws('|', severity, left(finding, 45)) FROM haops.inspect()
+is(sql("SELECT concat_ws('|', severity, left(finding, 43)) FROM haops.inspect()
 		WHERE \"check\" = 'wraparound' AND object = 'database postgres'"),
-	'critical|68.76 percent of the transactions used up, 57', 'VA12 ... and the inspection says it');
+	'critical|68.76 percent of the transaction IDs and 57', 'VA12 ... and the inspection says it');
 is(failures(sql("SELECT string_agg('SELECT count(v) FROM (SELECT * FROM haops.' || relname || ' OFFSET 0) AS v', E'\\n')
 		FROM pg_class WHERE relnamespace = 'haops'::regnamespace AND relkind = 'v'")), '', 'VA12 every view answers');
 is(sql("SELECT string_agg(\"check\" || ': ' || finding, ' ') FROM haops.inspect()

@@ -113,7 +113,8 @@ my $here = sql($items);
 is($server->sql('n2', $items), $here, 'RT4 primary and standby say the same');
 cmp_ok(($here =~ tr/\n//), '>', 200, 'RT4 ... and that is not nothing');
 is($server->sql('n2', "SELECT count(*) FROM haops.inspect() i JOIN haops_internal.inspect_checks() c USING (\"check\")
-	WHERE c.only_on = 'primary' AND i.severity = 'not checked' AND i.finding LIKE '%run it on the primary'"),
+	WHERE c.only_on = 'primary' AND i.severity = 'not checked'
+		AND i.finding LIKE '%run the inspection on the primary'"),
 	sql("SELECT count(*) FROM haops_internal.inspect_checks() WHERE only_on = 'primary'"),
 	'RT4 ... but for what is said to be known on the primary only');
 is(sql('BEGIN READ ONLY; SELECT count(*) > 0 FROM haops.inspect(); COMMIT'), 't', 'RT5 in a read-only transaction');

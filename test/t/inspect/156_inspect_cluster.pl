@@ -15,7 +15,7 @@ sub found
 	return $cluster->sql($node, "SELECT string_agg(concat_ws(' ', \"check\", severity, object), ', '
 			ORDER BY \"check\", object)
 		FROM haops.inspect() WHERE \"check\" IN ('cluster_members', 'failover_readiness', 'fence', 'replication_lag')
-			AND (severity <> 'not checked' OR finding NOT LIKE '%run it on the primary')") // '';
+			AND (severity <> 'not checked' OR finding NOT LIKE '%run the inspection on the primary')") // '';
 }
 
 $cluster->until_writable;
@@ -43,7 +43,7 @@ pass('its replication, too');
 like(found($leader), qr/failover_readiness critical cluster/,
 	'two of three: no failover is possible any more');
 like($cluster->sql($leader, q{SELECT finding FROM haops.inspect() WHERE "check" = 'failover_readiness'}),
-	qr/add a witness/, 'with the remedy that status gives');
+	qr/start the members that do not answer/, 'with the remedy that status gives');
 
 $cluster->kill_postmaster($standby);
 $cluster->until_true(sub { found($leader) =~ /fence critical this server/ }, 'the leader without a majority');

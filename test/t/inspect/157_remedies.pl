@@ -102,7 +102,7 @@ sql("UPDATE pg_collation SET collversion = '1' WHERE collname = 'de-x-icu'");
 sql("UPDATE pg_database SET datcollversion = '1' WHERE datname = 'postgres'");
 is(found('collation_versions', "string_agg(fix, ' ' ORDER BY object)"),
 	'REINDEX INDEX CONCURRENTLY public.t_n_key REINDEX DATABASE CONCURRENTLY postgres', 'RM4 first the indexes');
-is(sql("BEGIN; CREATE INDEX sound ON t (n); SELECT warnings::text ~ 'only sound index' FROM haops.redundant_indexes
+is(sql("BEGIN; CREATE INDEX sound ON t (n); SELECT warnings::text ~ 'only intact index' FROM haops.redundant_indexes
 	WHERE index = 'sound'; ROLLBACK"), 't', 'RM4 ... and none is dropped for one that may be damaged');
 my @then = found('collation_versions', "string_agg(finding, ' ' ORDER BY object)") =~ /then (ALTER .*? VERSION)\b/g;
 is("@then", 'ALTER COLLATION pg_catalog."de-x-icu" REFRESH VERSION ALTER DATABASE postgres REFRESH COLLATION VERSION',
@@ -113,7 +113,8 @@ is(found('collation_versions', 'count(*)'), '0', 'RM4 ... and all is well');
 # A disk without room: nothing is offered that writes an index anew.
 sql("UPDATE pg_collation SET collversion = '1' WHERE collname = 'de-x-icu'");
 is(sql("SELECT haops_internal.lack_of_space(1) IS NULL,
-	haops_internal.format_message(haops_internal.lack_of_space(1e15)) LIKE 'it takes up to 2728 TB%'"), 't|t',
+	haops_internal.format_message(haops_internal.lack_of_space(1e15))
+	LIKE 'the new table or index, its WAL and the sort need up to 2728 TB%'"), 't|t',
 	'RM4 room is looked for');
 is(sql("BEGIN; CREATE OR REPLACE FUNCTION haops_internal.lack_of_space(bytes numeric) RETURNS jsonb LANGUAGE sql
 		AS \$\$ SELECT to_jsonb(text 'full') \$\$;
@@ -152,7 +153,7 @@ $dump->begin('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*), pg_sleep(6
 $pid = $dump->pid;
 $server->until_true(sub { sql("SELECT count(*) FROM haops.horizon WHERE pid = $pid") eq '1' }, 'it holds the horizon');
 like(sql("SELECT concat_ws('|', coalesce(remedy, 'none'), remedy_note) FROM haops.horizon WHERE pid = $pid"),
-	qr/^none\|it is at work: .* dump/, 'RM6 a dump is not canceled for the rows that it keeps');
+	qr/^none\|the session is active: .* dump/, 'RM6 a dump is not canceled for the rows that it keeps');
 is(found('long_transactions', "count(*) FILTER (WHERE object LIKE '%$pid%') || '|' || count(fix)"), '1|0',
 	'RM6 ... nor for its age');
 $dump->close;
@@ -165,7 +166,7 @@ sql("CREATE FUNCTION book() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NE
 	CREATE ROLE app; CREATE SCHEMA staging; GRANT CREATE ON SCHEMA staging TO PUBLIC;
 	GRANT USAGE ON SCHEMA staging TO app; SET ROLE app; CREATE TABLE staging.loaded (i int)");
 is(found('disabled_triggers', "count(*) || '|' || count(fix)"), '1|0', 'RM7 a trigger is not enabled again');
-is(found('open_schemas', "count(fix) || '|' || bool_or(finding LIKE '%belong to app')"), '0|true',
+is(found('open_schemas', "count(fix) || '|' || bool_or(finding LIKE '%are owned by app')"), '0|true',
 	'RM7 a schema is not closed to those who work in it');
 
 # ---- RM8: a table that was loaded just now ----

@@ -47,7 +47,7 @@ is(sql("SELECT count(*) FROM haops.horizon JOIN pg_stat_activity a USING (pid) W
 $server->spawn('copy', 'psql', @to, '-d', 'dbname=other replication=database', '-c', 'SELECT pg_sleep(600)');
 my $copies = "SELECT kind, keeps, remedy_note FROM haops.horizon WHERE database = 'other'";
 $server->until_true(sub { sql($copies) }, 'a subscriber has a snapshot');
-like(sql($copies), qr/^session\|rows of another database\|a subscriber copies/, 'and is no standby');
+like(sql($copies), qr/^session\|rows of another database\|a subscriber is copying/, 'and is no standby');
 sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'other' OR wait_event = 'relation'");
 sql('SELECT pg_terminate_backend(' . $here->pid . ')');
 
@@ -109,7 +109,7 @@ for ([ 'SELECT * FROM item WHERE kind = 1 ORDER BY day DESC LIMIT 5', qr/ON publ
 	[ 'SELECT kind % 2, sum(day) FROM item WHERE owner = 7 GROUP BY id, kind % 2 ORDER BY kind % 2',
 		qr/item \(owner\)$/m,
 		'GROUP BY an expression with a constant' ],
-	[ 'SELECT day / 7 FROM item GROUP BY item.day / 7', qr/a parameter of a constant/, 'else it says why' ])
+	[ 'SELECT day / 7 FROM item GROUP BY item.day / 7', qr/replaced constants with parameters/, 'else it says why' ])
 {
 	sql('SELECT pg_stat_statements_reset()');
 	sql($_->[0]);
@@ -252,7 +252,7 @@ is(sql(q{SELECT "limit" || ' ' || round(percent) FROM haops.sequences WHERE "seq
 sql('CREATE DATABASE source');
 like(($server->run(qw(psql -X -d source), @to,
 	'-c', 'CREATE PUBLICATION p FOR ALL TABLES', '-c', 'CREATE EXTENSION pg_haops'))[2],
-	qr/would take up the tables of pg_haops/, 'the extension stops no subscriber');
+	qr/would include the tables of pg_haops/, 'the extension stops no subscriber');
 
 sql(q{CREATE TABLE two_ids (a int, b int, PRIMARY KEY (a, b), UNIQUE (b, a)); CREATE TABLE one_id (i int PRIMARY KEY);
 	CREATE TABLE three_keys (a int, b int, a_b int REFERENCES one_id, FOREIGN KEY (a, b) REFERENCES two_ids,
@@ -265,7 +265,7 @@ is(paste(join("\n", map { "$_;" } @fixes)), '', 'and a_b gets another name than 
 my %published = (by_key => 'WHERE (i > 0)', by_other => 'WHERE (j > 0)', with_key => '(i)', without_key => '(j)');
 sql("CREATE TABLE $_ (i int PRIMARY KEY, j int); CREATE PUBLICATION $_ FOR TABLE $_ $published{$_}")
   for keys %published;
-is(join(' ', sort map { /^public.(\w+).*do not fit/ } split /\n/, found('no_primary_key', 'object, finding')),
+is(join(' ', sort map { /^public.(\w+).*does not match/ } split /\n/, found('no_primary_key', 'object, finding')),
 	join(' ', sort grep { paste("UPDATE $_ SET j = 1") =~ /cannot update/ } keys %published),
 	'a publication of some rows or columns is found exactly where UPDATE fails');
 
@@ -278,7 +278,8 @@ sql(q{CREATE TABLE years (i int) PARTITION BY RANGE (i);
 	CREATE TABLE past PARTITION OF years FOR VALUES FROM (0) TO (5000);
 	CREATE TABLE coming PARTITION OF years DEFAULT; INSERT INTO years SELECT generate_series(0, 4999); ANALYZE past;
 	SELECT pg_stat_force_next_flush()});
-like(found('autovacuum', 'object, finding, fix'), qr/^public.years.*for tiny\|$/m, 'no ANALYZE of a partition to come');
+like(found('autovacuum', 'object, finding, fix'), qr/^public.years.*as almost empty\|$/m,
+	'no ANALYZE of a partition to come');
 sql("SELECT pg_stat_reset_single_table_counters('past'::regclass)");
 is(paste(found('statistics_lost', 'fix')) . sql("SELECT reltuples FROM pg_class WHERE relname = 'coming'"), -1,
 	'nor with the tables whose counters are lost');

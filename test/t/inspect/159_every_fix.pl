@@ -88,11 +88,13 @@ mends('collation_versions', 'de-x', "SELECT pg_relation_filenode('idle')");
 sql("CREATE INDEX early ON t (i) WHERE n < '2'");
 like(found('collation_versions', 'de-x', 'finding'), qr/CONCURRENTLY public.early/, 'a predicate has a collation, too');
 sql('CREATE TABLE ranges (n text COLLATE "de-x-icu") PARTITION BY RANGE (n)');
-like(found('collation_versions', 'de-x', 'finding'), qr/no REINDEX moves the rows of public.ranges/, 'and a partition');
+like(found('collation_versions', 'de-x', 'finding'),
+	qr/REINDEX does not move rows between partitions: reload the tables partitioned by this collation \(public.ranges/,
+	'and a partition');
 sql('ALTER COLLATION "de-x-icu" REFRESH VERSION');
 sql(q{CREATE TABLE booking (room text COLLATE "fr-x-icu", EXCLUDE (room WITH =));
 	UPDATE pg_collation SET collversion = '1' WHERE collname = 'fr-x-icu'});
-like(found('collation_versions', 'fr-x', 'fix, finding'), qr/^\|.*stops all who use the table/, 'no fix that locks');
+like(found('collation_versions', 'fr-x', 'fix, finding'), qr/^\|.*blocks all users of the table/, 'no fix that locks');
 sql('ALTER COLLATION "fr-x-icu" REFRESH VERSION');
 sql(q{CREATE COLLATION "odd; one" (provider = icu, locale = 'de', version = '1');
 	CREATE TABLE odd (t text COLLATE "odd; one")});

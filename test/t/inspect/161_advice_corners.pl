@@ -85,7 +85,7 @@ like(sql("SET ROLE pg_monitor; SELECT e.plan FROM pg_stat_statements s, haops.ex
 sql('CREATE TABLE heap AS TABLE person; CREATE TABLE few AS SELECT id, id / 20 AS k FROM task; ANALYZE heap, few');
 unlike(findings('SELECT count(*) FROM heap h, few f WHERE f.k = 5 AND h.id < f.id', 'f.finding'), qr/nested loop/,
 	'a table that is read once is not read in each loop');
-like(findings('SELECT FROM person WHERE id = 5.0', 'f.note', 'explain'), qr/5.0 would use no index/,
+like(findings('SELECT FROM person WHERE id = 5.0', 'f.note', 'explain'), qr/5.0 would not use an index/,
 	'a plan says that it does not know the type of a value');
 sql("/* Dao.find */ SELECT count(*) FROM few WHERE k = 1");
 ok(sql('SELECT haops.report()') =~ /Seq Scan on few/, 'the report has the plan of a text that begins with a comment');
@@ -161,7 +161,8 @@ $session->do('BEGIN; INSERT INTO staged SELECT id FROM person; INSERT INTO batch
 is(sql(q{SELECT count(*), count(fix) FROM haops.inspect(rows_limit => 99) WHERE object ~ 'batch'
 	AND "check" = 'autovacuum'}), '3|0', 'a partition that is being loaded, its table and its TOAST table are spared');
 sql('SELECT pg_stat_reset()');
-like(sql("SELECT fix FROM haops.inspect() WHERE finding ~ 'unknown how many'"), qr/^ANALYZE (?!.*staged).*public.task/,
+like(sql("SELECT fix FROM haops.inspect() WHERE finding ~ 'number of dead rows is not known for'"),
+	qr/^ANALYZE (?!.*staged).*public.task/,
 	'nor is it analyzed with the others, of which the largest come first');
 $session->do('ROLLBACK');
 sql("$_; SELECT pg_stat_force_next_flush()") for 'INSERT INTO staged SELECT id FROM person', 'TRUNCATE staged',
@@ -231,7 +232,7 @@ sql(q{CREATE TABLE log (id int PRIMARY KEY, who int REFERENCES person) PARTITION
 is(join(' ', sql('SELECT create_statement FROM haops.redundant_indexes') =~ /ANALYZE ([\w.]+)/g), 'public.past',
 	'no undo analyzes a partition to come');
 ok(!defined $server->sql_or_error('n1', 'UPDATE log SET who = 1')
-	  && sql("SELECT count(*) FROM haops.inspect() WHERE object = 'public.log' AND finding ~ 'do not fit'"),
+	  && sql("SELECT count(*) FROM haops.inspect() WHERE object = 'public.log' AND finding ~ 'does not match'"),
 	'a filter on the whole table that makes UPDATE fail');
 
 $session->do('BEGIN; SELECT count(*) FROM log');
@@ -239,7 +240,7 @@ $later->begin('ALTER TABLE log DETACH PARTITION past CONCURRENTLY');
 until_sql('SELECT count(*) FROM pg_inherits WHERE inhdetachpending', 'it is being detached');
 unlike(sql('SELECT create_statement FROM haops.unindexed_foreign_keys'), qr/past/, 'no index for one that leaves');
 is(findings('SELECT FROM past WHERE who = 5', 'DISTINCT f.object'), 'public.past', 'and it has findings of its own');
-is(sql("SELECT object FROM haops.inspect() WHERE finding ~ 'stores nothing'"), 'archive_command', 'no archive');
+is(sql("SELECT object FROM haops.inspect() WHERE finding ~ 'archives nothing'"), 'archive_command', 'no archive');
 
 sql("CREATE UNLOGGED SEQUENCE fleeting; CREATE TABLE lasting (id int DEFAULT nextval('fleeting'))");
 is(sql("SELECT object FROM haops.inspect() WHERE finding ~ 'same values again'"), 'public.fleeting',
@@ -253,7 +254,8 @@ sql("CREATE SEQUENCE own_hand; SELECT setval('own_hand', 2000000000)");
 is(sql("SELECT severity FROM haops.inspect() WHERE object = 'public.own_hand'"), 'not checked',
 	'a sequence without a column near the end of integer');
 sql('CREATE INDEX ON lasting USING brin (id)') for 1, 2;
-like(sql(q{SELECT warnings FROM haops.redundant_indexes WHERE "table" = 'lasting'}), qr/worn out/, 'twins of BRIN');
+like(sql(q{SELECT warnings FROM haops.redundant_indexes WHERE "table" = 'lasting'}), qr/may have degraded/,
+	'twins of BRIN');
 sql('CREATE TABLE kept (id int PRIMARY KEY);
 	CREATE TABLE emptied (who int CONSTRAINT k REFERENCES kept); ANALYZE emptied');
 my $gone = q{SELECT json_array_length(haops_internal.report_merge(

@@ -29,12 +29,12 @@ my %in = map { $_ => $cluster->session('n1', dbname => $_) } qw(one two);
 $_->do('CREATE EXTENSION pg_haops') for values %in;
 until_row("haops.databases WHERE watched HAVING count(*) = 3");
 my @psql = (qw(psql -X -d two -h), $cluster->dir, '-p', $cluster->node('n1')->{port});
-like(($cluster->run(@psql, '-c', 'TABLE haops.alert_history'))[2], qr/alerts are kept in the database "postgres"/,
+like(($cluster->run(@psql, '-c', 'TABLE haops.alert_history'))[2], qr/alerts are stored in database "postgres"/,
 	'another database says where the alerts are');
 
 $in{one}->do('BEGIN; LOCK pg_class');
 add_rule('one');
-ok(until_row("haops.alert_evaluation WHERE rule = 'in_one' AND why ~ 'could not log in'", 30),
+ok(until_row("haops.alert_evaluation WHERE rule = 'in_one' AND why ~ 'could not connect to the database'", 30),
 	'a rule in a database with a locked catalog says why it has no result');
 add_rule('two');
 ok(until_row("haops.alerts WHERE rule = 'in_two'", 20), 'the rules of other databases go on');
