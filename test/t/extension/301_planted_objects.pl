@@ -48,9 +48,9 @@ mallory(<<'SQL');
 CREATE DOMAIN m.reads AS text CHECK (query_to_xml('TABLE haops.cluster', true, true, '') IS NOT NULL);
 DROP TABLE m.o; CREATE TABLE m.o (tags m.reads[]); GRANT SELECT ON m.o TO PUBLIC;
 SQL
-like(preview('u'), qr/can't call \S*query_to_xml/, 'nor do built-in functions read for her');
+like(preview('u'), qr/cannot call function \S*query_to_xml/, 'nor do built-in functions read for her');
 sql(q{UPDATE haops.alert_rule SET query = $$SELECT count(tags || 'x'::m.reads) AS value FROM m.o$$ WHERE name = 'u'});
-like(preview('u'), qr/can't make a value of the domain m.reads/, 'when the rule is executed');
+like(preview('u'), qr/cannot create a value of domain m.reads/, 'when the rule is executed');
 
 mallory(<<'SQL');
 CREATE TYPE m.c1 AS (x m.reads); CREATE TYPE m.c2 AS (x text); CREATE CAST (m.c2 AS m.c1) WITH INOUT AS IMPLICIT;
@@ -60,9 +60,9 @@ CREATE TABLE m.p AS SELECT NULL::m.c1 a, ROW('x')::m.c2 b, m.r(i, i + 3) r FROM 
 ANALYZE m.p; GRANT SELECT ON m.p TO PUBLIC;
 SQL
 sql("UPDATE haops.alert_rule SET query = 'SELECT count(coalesce(a, b)) AS value FROM m.p' WHERE name = 'u'");
-like(preview('u'), qr/can't make a value of the domain m.reads/, 'or by a cast of hers');
+like(preview('u'), qr/cannot create a value of domain m.reads/, 'or by a cast of hers');
 sql("UPDATE haops.alert_rule SET query = 'SELECT count(*) AS value FROM m.p WHERE r @> 50' WHERE name = 'u'");
-like(sql("SELECT 'empty'::m.r; SELECT note FROM haops.preview_alert('u')"), qr/can't call m.diff/,
+like(sql("SELECT 'empty'::m.r; SELECT note FROM haops.preview_alert('u')"), qr/cannot call function m.diff/,
 	'nor does a function run that the session has looked up before');
 
 mallory('REVOKE USAGE ON SCHEMA m FROM PUBLIC');
@@ -121,7 +121,7 @@ CREATE AGGREGATE m.moving(int) (sfunc = int4pl, stype = int, msfunc = m.sf, minv
 	minitcond = 'x', mfinalfunc = m.ff);
 CREATE OR REPLACE VIEW m.t3 AS SELECT 1 AS i FROM (SELECT m.moving(1) OVER (ROWS CURRENT ROW) x) s WHERE x > 0;
 SQL
-like(sql("SELECT state, note FROM haops.explain($id)"), qr/^refused\|.*first value/, 'so is that of a moving one');
+like(sql("SELECT state, note FROM haops.explain($id)"), qr/^refused\|.*initial value/, 'so is that of a moving one');
 
 # An operator's function is called with the values of the statistics when its selectivity is estimated.
 my $victim = $cluster->session($leader, application_name => 'victim');

@@ -52,7 +52,7 @@ ok($cluster->until_true(sub { evaluated('known') }, 'it is evaluated'), 'a rule 
 sql('REVOKE haops_alerts FROM alice');
 ok($cluster->until_true(sub { evaluated("why ~ 'not a member'") }, 'it is refused'), 'but only while she is a member');
 sql('DROP ROLE alice; CREATE ROLE alice IN ROLE haops_alerts');
-like(sql("SELECT note FROM haops.preview_alert('of_alice')"), qr/its owner does not exist any more/,
+like(sql("SELECT note FROM haops.preview_alert('of_alice')"), qr/the rule's owner no longer exists/,
 	'another Alice does not own it');
 ok(!defined $cluster->sql_or_error($leader, "SET ROLE mallory; SET session_replication_role = replica;
 	INSERT INTO haops.alert_rule (name, query, owner) VALUES ('of_mallory', 'SELECT 2', 'postgres')"),

@@ -27,25 +27,25 @@ sub told
 my $account = getpwuid $>;
 delete $ENV{SUDO_USER};
 $cluster->run_ok('pg_haops', 'pause', '--data', $cluster->data($standby));
-told($_, qr/pause of automatic failover, asked for by $account from 127\.0\.0\.1:\d+/) for $leader, $standby;
+told($_, qr/pause of automatic failover, requested by user $account from 127\.0\.0\.1:\d+/) for $leader, $standby;
 my $alice = 'SET SESSION AUTHORIZATION alice';
 $cluster->sql($standby, "$alice; SELECT haops.resume()");
 $cluster->sql($leader, "$alice; SELECT haops.set_priority('$standby', 70)");
-told($_, qr/end of the pause of automatic failover, asked for by role alice from/) for $leader, $standby;
-told($standby, qr/priority 70 for member "$standby", asked for by role alice from/);
+told($_, qr/resuming automatic failover, requested by role alice from/) for $leader, $standby;
+told($standby, qr/priority 70 for member "$standby", requested by role alice from/);
 my $refused = $cluster->sql_or_error($leader, "$alice; SELECT haops.set_sync(2, 3)");
 ok(!defined $refused, 'a change that is refused');
-unlike(($cluster->run('pg_haops', 'status', '--events', '--data', $cluster->data($leader)))[1], qr/commits wait for 2/,
-	'is none in the trail');
+unlike(($cluster->run('pg_haops', 'status', '--events', '--data', $cluster->data($leader)))[1],
+	qr/commits (?:now )?wait for 2/, 'is none in the trail');
 $cluster->sql($leader, q{CREATE FUNCTION pauses() RETURNS text SECURITY DEFINER RETURN haops.pause();
 	INSERT INTO haops.alert_rule (name, query, enabled) VALUES ('pauses', 'SELECT public.pauses()', false)});
-like($cluster->sql($leader, "SELECT note FROM haops.preview_alert('pauses')"), qr/can't be changed by an alert rule/,
-	"nobody changes the cluster under a worker's name");
+like($cluster->sql($leader, "SELECT note FROM haops.preview_alert('pauses')"),
+	qr/cannot change the cluster from an alert rule/, "nobody changes the cluster under a worker's name");
 
 my $forger = qq{"postgres from 10.9.9.9; earlier by x"};
 $cluster->sql($leader, "CREATE ROLE $forger IN ROLE haops_operator; SET SESSION AUTHORIZATION $forger;
 	SELECT haops.set_priority('$standby', 71)");
-told($leader, qr/priority 71 .* asked for by role \Q$forger\E from/);
+told($leader, qr/priority 71 .* requested by role \Q$forger\E from/);
 
 # ---- A preview runs in the session of whoever asks ----
 
@@ -54,7 +54,7 @@ $cluster->sql($leader, q{CREATE EXTENSION dblink; CREATE ROLE eve IN ROLE haops_
 		$$SELECT public.dblink_exec('own', 'ALTER ROLE eve SUPERUSER') AS done$$)});
 like($cluster->sql($leader, "SELECT dblink_connect('own', 'dbname=postgres host=" . $cluster->dir . ' port='
 			. $cluster->node($leader)->{port} . "'); SELECT note FROM haops.preview_alert('borrows')"),
-	qr/only its owner can preview/, 'a rule does not use its connections');
+	qr/only the rule's owner can preview/, 'a rule does not use its connections');
 
 # What is compiled under her search_path would check its variables by her domain, when its next caller comes.
 $cluster->sql($leader, q{CREATE SCHEMA eve AUTHORIZATION eve;
@@ -68,7 +68,7 @@ $cluster->sql($leader, q{CREATE SCHEMA eve AUTHORIZATION eve;
 	INSERT INTO haops.alert_rule (name, enabled, query)
 	SELECT f, false, format('SELECT eve.%s()', f) FROM unnest('{calls,validates}'::pg_catalog.text[]) f});
 like($cluster->sql($leader, "SELECT note FROM haops.preview_alert('$_'); SELECT upkeep()"),
-	qr/only its owner can preview/, "nor does it leave a function compiled: it $_") for qw(calls validates);
+	qr/only the rule's owner can preview/, "nor does it leave a function compiled: it $_") for qw(calls validates);
 $cluster->sql($leader, q{CREATE FUNCTION filled(text) RETURNS bool LANGUAGE sql AS 'SELECT lower($1) > $$$$';
 	CREATE DOMAIN word AS text CHECK (filled(VALUE)); SET ROLE eve;
 	CREATE FUNCTION eve.lower(pg_catalog.text) RETURNS pg_catalog.text LANGUAGE sql

@@ -32,13 +32,15 @@ for my $statement ('ALTER DATABASE postgres CONNECTION LIMIT 0', 'ALTER DATABASE
 	is(log_in(), "1\n", $statement);
 }
 $cluster->sql_or_error('n1', 'DROP OWNED BY haops_replicator');
-like($cluster->{error}, qr/it stays as it is/, 'nobody takes the rights that a rewind needs by DROP OWNED');
+like($cluster->{error}, qr/cannot alter, drop or grant role/,
+	'nobody takes the rights that a rewind needs by DROP OWNED');
 $cluster->sql_or_error('n1', 'CREATE ROLE heir IN ROLE haops_replicator');
-like($cluster->{error}, qr/for them alone/, 'no role is born into it');
+like($cluster->{error}, qr/cannot alter, drop or grant role/, 'no role is born into it');
 $cluster->sql_or_error('n1', "SET SESSION AUTHORIZATION haops_replicator; ALTER ROLE CURRENT_USER PASSWORD 'mine'");
-like($cluster->{error}, qr/it stays as it is/, 'nor does the role change itself without its name');
+like($cluster->{error}, qr/cannot alter, drop or grant role/, 'nor does the role change itself without its name');
 $cluster->sql_or_error('n1', "SET SESSION AUTHORIZATION bob; ALTER DATABASE postgres SET work_mem = '64kB'");
-like($cluster->{error}, qr/only a superuser gives it settings/, 'its owner sets nothing for the members');
+like($cluster->{error}, qr/only a superuser can change the settings of database/,
+	'its owner sets nothing for the members');
 is($cluster->sql_or_error('n1', 'SET SESSION AUTHORIZATION bob; ALTER ROLE ALL IN DATABASE postgres SET work_mem = 64'),
 	undef, 'nor in other words');
 $cluster->sql('n1', "ALTER DATABASE postgres SET local_preload_libraries = 'nothing'");
@@ -51,7 +53,8 @@ $cluster->run_ok('psql', '-XAtq', '-h', $cluster->dir, '-p', $port, '-d', 'templ
 for my $setting ('synchronous_standby_names', 'primary_conninfo', 'restore_command')
 {
 	ok(!defined $cluster->sql_or_error('n1', "ALTER SYSTEM SET $setting = ''"), "ALTER SYSTEM SET $setting");
-	like($cluster->{error}, qr/"$setting" is set by the cluster/, 'is refused, and said why');
+	like($cluster->{error}, qr/"$setting" cannot be set this way, because pg_haops manages it/,
+		'is refused, and said why');
 }
 for my $setting ('shared_preload_libraries = pg_stat_statements', 'wal_level = minimal')
 {
@@ -61,7 +64,7 @@ for my $setting ('shared_preload_libraries = pg_stat_statements', 'wal_level = m
 
 my $closed = $cluster->data('n1') . '/pg_wal/lost+found';
 mkdir($closed, 0) or die $!;
-like(($cluster->run('pg_haops', 'doctor', '--data', $cluster->data('n1')))[1], qr/lost\+found"\s+can't\s+be\s+read/,
+like(($cluster->run('pg_haops', 'doctor', '--data', $cluster->data('n1')))[1], qr/lost\+found"\s+is\s+not\s+readable/,
 	'doctor finds what would stop a rewind');
 rmdir $closed;
 
@@ -79,7 +82,7 @@ for my $way ([$cluster->dir, 'haops_replicator'], [$cluster->dir, 'haops_backup'
 	$cluster->until_true(sub {
 			($cluster->run(qw(psql -XAtqw -d postgres -c), 'SELECT 1', '-p', $port, '-h', $way->[0], '-U',
 				$way->[1]))[2]
-			  =~ /only by its password/;
+			  =~ /requires password authentication/;
 		}, 'the login is refused');
 	pass("a line for applications lets nobody be $way->[1]");
 }

@@ -68,7 +68,7 @@ end_others();
 sql(q{INSERT INTO haops.alert_rule (name, query, every) VALUES
 	('a', $$SELECT set_config('exit_on_error', 'on', false)::int AS value$$, '1 s'),
 	('b', 'SELECT 1 AS value', '1 s')});
-$cluster->until_logged('n1', qr/alert rule "a" ends the process/);
+$cluster->until_logged('n1', qr/alert rule "a" terminates the process/);
 $cluster->until_true(sub { sql("SELECT count(*) FROM haops.alerts WHERE rule = 'b'") }, 'another rule fires');
 pass('is named and passed over');
 

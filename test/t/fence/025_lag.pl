@@ -42,14 +42,18 @@ $cluster->until_true(
 		return 1 if !defined $cluster->sql_or_error($leader, $insert);
 		return !++$acknowledged;
 	}, 'a commit is refused');
-like($cluster->{error}, qr/no standby that could take over is near enough/, 'R40: beyond it commits are refused');
+like($cluster->{error}, qr/no standby that could take over is within the lag limit/,
+	'R40: beyond it commits are refused');
 like($cluster->{error}, qr/more than pg_haops.async_lag_limit \(@{[LIMIT_KB]} kB\)/, 'R40: by which bound');
 like($cluster->{error}, qr/hint:.*Nothing was committed/i, 'R40: nothing was committed');
 cmp_ok($acknowledged, '>', 10, "R40: within it they are not ($acknowledged rows)");
 cmp_ok($acknowledged, '<', 2 * LIMIT_KB, 'R40: the bound is about what was set');
 is($cluster->sql($leader, 'SELECT count(*) FROM t'), $acknowledged, 'R40: reading goes on');
 $cluster->until_true(
-	sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data($leader)))[1] =~ /takes no writes.*lag_limit/ },
+	sub {
+		($cluster->run('pg_haops', 'status', '--data', $cluster->data($leader)))[1] =~
+		  /does not accept writes.*lag_limit/
+	},
 	'status says so');
 
 # ---- One transaction that is larger than the bound ----
@@ -60,7 +64,7 @@ $cluster->until_true(sub { defined $cluster->sql_or_error($leader, $insert) }, '
 $acknowledged++;
 @frozen = freeze_receivers();
 is($cluster->sql_or_error($leader, $big), undef, 'R40: a larger one is refused as long as no standby has its WAL');
-like($cluster->{error}, qr/no standby that could take over is near enough/, 'R40: and is told so');
+like($cluster->{error}, qr/no standby that could take over is within the lag limit/, 'R40: and is told so');
 kill 'CONT', @frozen;
 $cluster->until_true(sub { defined $cluster->sql_or_error($leader, $big) }, 'it is taken');
 pass('R40: and taken when they stream');

@@ -43,7 +43,7 @@ $migration->until_waiting;
 $locker->begin('BEGIN; LOCK pg_authid; ROLLBACK');
 $cluster->until_true(sub { `$processes` =~ /LOCK TABLE waiting/ }, 'the lock waits');
 $cluster->begin_start('n2');
-$cluster->until_logged('n1', qr/holds up others/);
+$cluster->until_logged('n1', qr/blocks other processes/);
 ok(applied(2), 'the worker is ended, the standby comes in, and the next worker applies the row');
 
 # ---- The limit is lifted ----

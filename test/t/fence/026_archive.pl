@@ -80,14 +80,15 @@ kill 'STOP', $worker;
 my $new = $cluster->until_writable(30, $cluster->others($old));
 $cluster->until_true(sub { !$cluster->lives($consumer) }, 'the consumer is sent away');
 pass('R39: a primary without the lease decodes no more');
-$cluster->until_logged($old, qr/reads the slot "changes" without a lease and is ended/);
+$cluster->until_logged($old,
+	qr/terminating process \d+, which uses replication slot "changes", because this server does not hold the lease/);
 $consumer = follow_changes($old);
 $cluster->until_true(sub { !$cluster->lives($consumer) }, 'it is sent away again');
-$cluster->until_logged('consumer', qr/does not hold the lease of the leader: it decodes no WAL/);
+$cluster->until_logged('consumer', qr/does not hold the lease of the leader: cannot start logical decoding/);
 pass('R39: nor for whoever comes anew');
 
 my $second = switch_wal($old);
-$cluster->until_logged($old, qr/archiving waits: this server does not hold the lease/);
+$cluster->until_logged($old, qr/archiving is suspended: this server does not hold the lease/);
 ok(!-e "$archive/$second", 'R39: nor does it archive');
 is($cluster->sql($old, 'SELECT failed_count FROM pg_stat_archiver'), 0, 'R39: which is no failure');
 my $third = switch_wal($new);
@@ -128,7 +129,7 @@ $cluster->until_writable;
 
 # ---- Not asked ----
 
-my $sentence = qr/^warning\s+WAL is archived without a look at the lease\n\s+-> use archive_command/m;
+my $sentence = qr/^warning\s+archive_library does not check the lease, .* archive WAL\n\s+-> use archive_command/m;
 unlike(doctor($old), $sentence, 'R39: doctor is content');
 open(my $conf, '>>', $cluster->data($old) . '/postgresql.conf') or die $!;
 print $conf "archive_library = 'basic_archive'\narchive_command = ''\n";

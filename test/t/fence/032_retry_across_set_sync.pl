@@ -44,7 +44,7 @@ $first->begin('BEGIN; INSERT INTO t VALUES (2); TABLE own; COMMIT');
 $first->until_waiting;
 $operator->do('SELECT haops.set_sync(1, 0)');
 $cluster->until_true(
-	sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data('n1')))[1] =~ /commits wait for 0 of 0/ },
+	sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data('n1')))[1] =~ /no synchronous standby/ },
 	'the leader goes on alone');
 $cluster->pass_time(1);
 kill 'STOP', $cluster->sql('n1', "SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'");
@@ -65,7 +65,8 @@ $cluster->sql('n1', 'SET synchronous_commit = off; INSERT INTO t VALUES (3)');
 my $end = $cluster->sql('n1', 'SELECT pg_current_wal_insert_lsn()');
 $operator->begin('SELECT haops.set_sync(1, 0)');
 $cluster->pass_time(1);
-my $in_force = sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data('n1')))[1] =~ /commits wait for 0/ };
+my $in_force =
+  sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data('n1')))[1] =~ /no synchronous standby/ };
 ok(!$in_force->() || $cluster->sql('n1', "SELECT pg_current_wal_flush_lsn() >= '$end'") eq 't', 'not before the flush');
 kill 'CONT', @stopped;
 ok($cluster->until_true($in_force, 'the rule is in force'), 'but after it');

@@ -28,7 +28,7 @@ $cluster->until_true(sub { $cluster->sql($_, "SELECT count(*) FROM pg_replicatio
 	'its slot is copied') for @others;
 
 $cluster->run_ok('sed', '-i', '1i wrk_mem = 64MB', $cluster->data($old) . '/postgresql.conf');
-$cluster->until_logged($old, qr/configuration files have errors/);
+$cluster->until_logged($old, qr/this member is not fit to restart or to take over/);
 my $worker = $cluster->ha_worker($old);
 kill 'STOP', $worker;
 my $new = $cluster->until_writable(20, @others);
@@ -36,7 +36,7 @@ ok($cluster->until_true(sub { $cluster->sql($new, $streams) }, 'it moves', 20), 
 ok($cluster->until_true(sub { !kill 0, $pid }, 'it ends', 10), 'the session from before the promotion is ended');
 
 kill 'CONT', $worker;
-$cluster->until_logged($old, qr/no longer leads term/);
+$cluster->until_logged($old, qr/this member, the leader of term \d+, has been replaced/);
 my ($status, $out, $err) = $cluster->run('psql', '-XAtq', '-d', "$servers dbname=postgres", '-c',
 	'INSERT INTO t VALUES (1)');
 is($status, 0, 'a client passes the deposed primary by') or diag $err;

@@ -58,7 +58,8 @@ for my $case ([ 'n1', 'n2', "repeat('x', 1000000 + i)::int", 'ClientWrite' ],
 	waiting($standby, 'relation');
 	$cluster->power_off($leader);
 	is($cluster->until_writable(60, $standby), $standby, "a failover in spite of $event");
-	is(!!($cluster->log_of($standby) =~ /heeds no cancel/), $event eq 'PgSleep', 'with a restart only if need be');
+	is(!!($cluster->log_of($standby) =~ /did not respond to a cancel request/), $event eq 'PgSleep',
+		'with a restart only if need be');
 	$cluster->start($leader);
 }
 

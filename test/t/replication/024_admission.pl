@@ -56,14 +56,16 @@ my $term = $cluster->sql($leader, 'SELECT term FROM haops.fence');
 my $life = receiver_of($one);
 my ($incarnation) = $life =~ /\/(.*)/;
 is($life, "$term/$incarnation", 'R33: a standby says which term it has joined');
-like(knock($leader, ''), qr/this connection does not say which one it is/, 'R33: a stranger is refused');
-like(knock($leader, $_), qr/does not say which one it is/, "R33: \"$_\" is refused")
+like(knock($leader, ''), qr/this connection does not identify a member/, 'R33: a stranger is refused');
+like(knock($leader, $_), qr/does not identify a member/, "R33: \"$_\" is refused")
   for "$term", "$term/", "$term/12", "$term/${incarnation}0", "-1/$incarnation", "99999999999999999999999/$incarnation";
 like(knock($leader, ($term + 1) . "/$incarnation"),
-	qr/the member has joined term @{[$term + 1]}, this server leads in term $term/, 'R33: another term is refused');
-like(knock($leader, '0/' . $incarnation), qr/the member has joined term 0/, 'R33: an older term is refused');
-like(knock($leader, "$term/" . 'f' x 32), qr/this is no member of the cluster/, 'R4: another life is refused');
-like(knock($one, $life), qr/this server does not lead the cluster/, 'R33: a standby gives no WAL');
+	qr/the connecting member has joined term @{[$term + 1]}, but this server is the leader of term $term/,
+	'R33: another term is refused');
+like(knock($leader, '0/' . $incarnation), qr/the connecting member has joined term 0/, 'R33: an older term is refused');
+like(knock($leader, "$term/" . 'f' x 32), qr/the connecting server is not a member of the cluster/,
+	'R4: another life is refused');
+like(knock($one, $life), qr/this server is not the leader, and cannot send WAL/, 'R33: a standby gives no WAL');
 is(knock($leader, '', 'false'), "1\n", 'questions by SQL are answered: pg_rewind');
 like(knock($leader, $life), qr/^\d+\|/, 'R33: the member itself is let in');
 
@@ -111,7 +113,8 @@ $cluster->until_streaming($one, $leader);
 # ---- A member that was taken out, and one that has its name ----
 
 $cluster->run_ok('pg_haops', 'leave', '--data', $cluster->data($one));
-$cluster->until_true(sub { knock($leader, $life) =~ /this is no member of the cluster/ }, 'it is refused');
+$cluster->until_true(sub { knock($leader, $life) =~ /the connecting server is not a member of the cluster/ },
+	'it is refused');
 pass('R33: who was taken out is refused');
 
 undef $cluster;

@@ -46,9 +46,10 @@ like(($cluster->run(qw(timeout 20 pg_receivewal -n -D), $archive, '-h', $cluster
 $cluster->sql($leader, $_) for 'CREATE TABLE t ()', 'VACUUM FULL pg_class', 'CHECKPOINT';
 $cluster->pass_time(2);		# for the record that follows a checkpoint
 $cluster->sql($standby, $_) for "SELECT pg_drop_replication_slot('cdc')", 'CHECKPOINT';
-ok($cluster->until_true(sub { (program('status'))[1] =~ /lacks a/ }, 'status'),
+ok($cluster->until_true(sub { (program('status'))[1] =~ /has no copy of/ }, 'status'),
 	'one that is dropped is missed');
-ok($cluster->until_logged($standby, qr/needs files that are gone here/), 'and stays away while it could not decode');
+ok($cluster->until_logged($standby, qr/needs files in pg_logical\/mappings that this standby has already removed/),
+	'and stays away while it could not decode');
 $cluster->until_true(sub {
 		$cluster->sql($leader, "CHECKPOINT; SELECT pg_replication_slot_advance('cdc', pg_current_wal_lsn())");
 		return slots($standby, 'cdc');
@@ -57,7 +58,9 @@ $cluster->until_true(sub { (program('status'))[0] == 0 }, 'status knows that');
 $cluster->sql_or_error($standby,
 	"SELECT pg_create_physical_replication_slot('local_' || i) FROM generate_series(1, 99) i");
 $cluster->sql($leader, "SELECT pg_create_physical_replication_slot('s9')");
-ok($cluster->until_true(sub { (program('status'))[1] =~ /lacks a replication slot.*max_replication_slots/s }, 'status'),
+ok($cluster->until_true(sub {
+			(program('status'))[1] =~ /has no copy of one of the leader's replication slots.*max_replication_slots/s
+		}, 'status'),
 	'status names a standby that has no room for a slot');
 isnt((program('switchover', '--timeout', 2))[0], 0, 'no switchover goes to it');
 $cluster->sql($standby, "SELECT pg_drop_replication_slot('local_' || i) FROM generate_series(1, 5) i");
@@ -68,7 +71,7 @@ $cluster->sql($standby, $_) for "ALTER SYSTEM SET max_slot_wal_keep_size = '16MB
 $cluster->sql($leader, "SELECT pg_create_physical_replication_slot('slow', true)");
 ok($cluster->until_true(sub {
 			$cluster->sql($leader, 'SELECT pg_switch_wal(); CHECKPOINT');
-			return (program('status'))[1] =~ /lacks a replication slot/;
+			return (program('status'))[1] =~ /has no copy of one of the leader's replication slots/;
 		}, 'status'), 'it is named, too, when only its copy is about to lose the WAL');
 $cluster->sql($leader, "SELECT pg_drop_replication_slot('cdc')");
 $cluster->until_true(sub { !slots($standby, 'cdc') }, 'no logical slot is left');
@@ -77,7 +80,7 @@ $cluster->stop($standby);
 $cluster->begin_start($standby);
 $cluster->until_true(sub { $cluster->sql($leader, 'SELECT count(*) FROM pg_stat_replication') }, 'it streams');
 $cluster->pass_time(2);		# what it has told before its restart is replaced
-like((program('status'))[1], qr/lacks a replication slot/, 'also without hot standby');
+like((program('status'))[1], qr/has no copy of one of the leader's replication slots/, 'also without hot standby');
 
 undef $cluster;
 done_testing();

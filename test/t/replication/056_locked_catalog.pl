@@ -22,7 +22,7 @@ for my $catalog ('pg_class', 'pg_authid')
 	$cluster->until_true(sub { `ps -o args= --ppid $postmaster` =~ /VACUUM waiting for/ }, 'its commit waits');
 	$cluster->run_ok('pg_haops', 'rejoin', '--clone', '--data', $cluster->data($standby)) if $catalog eq 'pg_class';
 	$cluster->begin_start($standby);
-	$cluster->until_true(sub { substr($cluster->log_of($leader), $from) =~ /holds up others/ }, 'it is ended');
+	$cluster->until_true(sub { substr($cluster->log_of($leader), $from) =~ /blocks other processes/ }, 'it is ended');
 	$client->finish;
 	is($out, '', "VACUUM FULL $catalog is not acknowledged");
 	$cluster->until_streaming($standby, $leader);

@@ -7,7 +7,7 @@ use HaOps;
 
 my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 1);
 my @at_n2 = ('--data', $cluster->data('n2'));
-my $told = qr/^n2: it has no room for the replication slot of a member\n.*pg_drop_replication_slot/m;
+my $told = qr/^n2: all its replication slots are in use, and a member needs one\n.*pg_drop_replication_slot/m;
 
 sub says { return ($cluster->run('pg_haops', 'status', @at_n2))[1] }
 sub until_told { return $cluster->until_true(sub { says() =~ $told }, 'status tells it') }

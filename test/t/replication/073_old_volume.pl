@@ -64,7 +64,8 @@ sub refuses
 	my $server = $cluster->begin_start($name);
 
 	$cluster->until_true(sub { !$cluster->lives($server) || $cluster->sql_or_error($name, 'SELECT 1') }, 'decided');
-	return like(substr($cluster->log_of($name), $from), qr/FATAL:  pg_haops: the (volume of|link) \S+/, $what);
+	return like(substr($cluster->log_of($name), $from),
+		qr/FATAL:  pg_haops: (tablespace directory \S+ is on a wrong or outdated volume|the link \S+)/, $what);
 }
 
 sub is_whole
@@ -93,7 +94,7 @@ for my $kind ('stopped', 'running')
 	exchange($last, $kind);
 	refuses($last, "and not with a snapshot of the volume of a $kind server");
 	like(($cluster->run($cluster->inside($last, 'pg_haops', 'rejoin', '--data', $cluster->data($last))))[2],
-		qr/the volume of /, 'rejoin says the same');
+		qr/is on a wrong or outdated volume/, 'rejoin says the same');
 	exchange($last, $kind);
 }
 my ($link) = glob $cluster->data($last) . '/pg_tblspc/*';
@@ -152,7 +153,10 @@ ok(!-e home($last) . '/pgsql_tmp.haops.accept', 'for one start');
 
 exchange($last, 'bare');
 $cluster->until_true(
-	sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data($leader)))[1] =~ /^$last: the volume .* old/m },
+	sub {
+		($cluster->run('pg_haops', 'status', '--data', $cluster->data($leader)))[1] =~
+		  /^$last: the volume .* outdated/m
+	},
 	'status names it');
 isnt(($cluster->run('pg_haops', 'switchover', '--to', $last, '--data', $cluster->data($leader)))[0], 0,
 	'a member can not lead when the old volume comes while it runs');
@@ -227,7 +231,8 @@ is_whole($standby, 'tablespaces that share a place during replay are right');
 my $from = length $cluster->log_of($standby);
 $cluster->until_true(sub {
 		rmdir for glob home($standby) . '/pgsql_tmp.haops.*';    # one that replay has left open is made again
-		substr($cluster->log_of($standby), $from) =~ /WARNING:  pg_haops: the volume of .*\n.*pgsql_tmp.haops.accept/;
+		substr($cluster->log_of($standby), $from) =~
+		  /WARNING:  pg_haops: tablespace directory \S+ is on a wrong or outdated volume.*\n.*pgsql_tmp.haops.accept/;
 	}, 'it has noticed');
 mkdir home($standby) . '/pgsql_tmp.haops.accept';
 all_well();

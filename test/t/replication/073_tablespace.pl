@@ -16,7 +16,7 @@ my ($first, $last) = sort $cluster->others($leader);
 
 mkdir "${disk}_$_/fast" for $leader, $first;
 is($cluster->sql_or_error($leader, $create), undef, 'a directory that one member lacks');
-like($cluster->{error}, qr/^ERROR:  member "$last" can't use the directory "$disk\/fast": No such file or directory$/m,
+like($cluster->{error}, qr/^ERROR:  member "$last" cannot use the directory "$disk\/fast": No such file or directory$/m,
 	'that member is named, and why');
 is($cluster->sql_or_error($first, $create), undef, 'nor can a standby make one');
 like($cluster->{error}, qr/cannot execute CREATE TABLESPACE/, 'which says what it always said');
@@ -43,7 +43,7 @@ rename "${disk}_$last/fast", "${disk}_$last/unmounted" or die $!;
 mkdir "${disk}_$last/fast";
 my $server = $cluster->begin_start($last);
 $cluster->until_true(sub { !$cluster->lives($server) }, 'it has ended');
-like($cluster->log_of($last), qr/FATAL:  pg_haops: the tablespace in \S+ is not there.*\n.*Mount its volume/,
+like($cluster->log_of($last), qr/FATAL:  pg_haops: the tablespace in \S+ is missing.*\n.*Mount the tablespace's volume/,
 	'a member whose tablespace is blank does not start');
 $cluster->run_ok($cluster->inside($last, 'pg_haops', 'rejoin', '--clone', '--data', $cluster->data($last)));
 $cluster->start($last);
@@ -55,14 +55,14 @@ $cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($l
 rename "${disk}_$_/fast", "${disk}_$_/gone" or die $! for $leader, $first;
 for my $name ($leader, $first)
 {
-	$cluster->until_true(sub { says() =~ /^$name: the volume of a tablespace is blank/m }, "status names $name");
+	$cluster->until_true(sub { says() =~ /^$name: the volume of a tablespace is empty/m }, "status names $name");
 }
 isnt(($cluster->run('pg_haops', 'switchover', '--to', $first, '--data', $cluster->data($leader)))[0], 0,
 	'a member whose volume goes while it runs can not lead');
 $cluster->stop($last);
 my (undef, @said) = $cluster->run($cluster->inside($last, 'pg_haops', 'rejoin', '--clone', '--patience', 2, '--data',
 		$cluster->data($last)));
-like("@said", qr/the leader is not copied while its tablespace/, 'and a leader without it is not copied');
+like("@said", qr/cannot copy from this server: its tablespace/, 'and a leader without it is not copied');
 rename "${disk}_$_/gone", "${disk}_$_/fast" or die $! for $leader, $first;
 $cluster->start($last);
 $cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader));
@@ -76,7 +76,7 @@ $cluster->until_true(sub { $cluster->sql($leader, 'SELECT backup_streamed FROM p
 	'it is being copied');
 my $from = length $cluster->log_of($leader);
 rename "${disk}_$leader/fast", "${disk}_$leader/gone" or die $!;
-$cluster->until_logged($leader, qr/the leader is not copied while.*\n.*\n.*STATEMENT:  BASE_BACKUP/, $from);
+$cluster->until_logged($leader, qr/cannot copy from this server: .*\n.*\n.*STATEMENT:  BASE_BACKUP/, $from);
 pass('a copy ends when a volume goes meanwhile');
 rename "${disk}_$leader/gone", "${disk}_$leader/fast" or die $!;
 $cluster->until_true(sub { !$cluster->lives($clone) }, 'the clone has ended');

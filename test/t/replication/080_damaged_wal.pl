@@ -42,7 +42,7 @@ is($cluster->sql($leader, 'SELECT count(*) FROM a'), 2, 'a damaged record: a swi
 unlink $file or die $!;
 my $from = length $cluster->log_of($standby);
 $cluster->power_off($leader);
-$cluster->until_logged($standby, qr/its data is older than it was/, $from);
+$cluster->until_logged($standby, qr/data was reverted to an older state/, $from);
 $cluster->pass_time(3);
 is($cluster->sql($standby, 'SELECT pg_is_in_recovery()'), 't', 'a deleted file: the standby is not elected');
 $cluster->begin_start($leader);

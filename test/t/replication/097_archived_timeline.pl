@@ -16,7 +16,7 @@ my $history = "$tli\t" . $cluster->sql('n1', 'SELECT pg_current_wal_lsn()') . "\
 my @files = map { sprintf('%s/archived_%08X.history', $cluster->dir, $tli + $_) } 1, 2;
 
 HaBackup::write_file($_, $history) for @files;
-$cluster->until_logged('n2', qr/the archive has timeline ${\($tli + 2)}\b/);
+$cluster->until_logged('n2', qr/the archive contains timeline ${\($tli + 2)}\b/);
 $cluster->until_ready('n1');
 $cluster->run_ok(qw(pg_haops switchover --to n2 --data), $cluster->data('n1'));
 is(hex $cluster->sql('n2', $timeline), $tli + 3, 'the new leader has the first free number');
@@ -34,7 +34,7 @@ my $plain = HaOps->plain(options => "archive_mode = on\narchive_command = 'true'
 $plain->stop('n1');
 like(join(' ', $plain->run(qw(pg_haops create --cluster other --name n1 --data), $plain->data('n1'),
 	'--address', $plain->place('n1', 'port'), '--peer', $plain->place('n1', 'peer'))),
-	qr/archive could not be checked.*00000002.history/, 'create names the file that would be in the way');
+	qr/could not check the archive.*00000002.history/, 'create names the file that would be in the way');
 
 undef $plain;
 undef $cluster;

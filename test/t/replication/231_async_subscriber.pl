@@ -54,7 +54,7 @@ $cluster->start($old);
 my $kept = $cluster->until_true(
 	sub {
 		$cluster->run_ok('pg_haops', 'events', '--data', $cluster->data($new)) =~
-		  /discarded, with 1 commit; it is kept in (\S+)/ && $1;
+		  /discarded, with 1 commit; a copy was saved in (\S+)/ && $1;
 	}, 'the clone reports the discarded commit');
 ok(scalar(grep { /\/[0-9A-F]{24}$/ } glob "$kept/*"), 'and keeps its WAL');
 
