@@ -24,10 +24,10 @@ sub until_reported
 
 $cluster->until_ready('n1');
 is($cluster->sql('n2', 'SHOW pg_haops.consensus'), 'etcd', 'a joined member uses etcd');
-like(haops('doctor'), qr/all servers that answer can use etcd/, 'doctor checks it');
+like(haops('doctor'), qr/all running nodes can use etcd/, 'doctor checks it');
 like(join(' ', $cluster->run(qw(pg_haops create --initdb --name a --cluster story
 	--address 127.0.0.1:2 --peer 127.0.0.1:3), @etcd, '--data', "$dir/other")),
-	qr{^1 .*/pg_haops/story/ in etcd belongs to another cluster}, 'a second cluster cannot take the prefix');
+	qr{^1 .*etcd prefix /pg_haops/story/ belongs to another cluster}, 'a second cluster cannot take the prefix');
 like(haops(qw(leave --member etcd)), qr/^1 .*pg_haops consensus/s, 'etcd is no server');
 $etcd->save;
 

@@ -55,7 +55,7 @@ set_password("\xEF\xBB\xBFSECRET\r\n");
 like(consensus('etcd-ca' => ''), qr/^1 .*certificate.*--etcd-ca/s, 'an unknown authority');
 like(consensus('etcd-key' => "$dir/none"), qr/^1 .*none.*No such file/, 'a missing file');
 like(consensus('etcd-prefix' => '/other'), qr/^1 .*permission denied/, 'a forbidden prefix');
-like(consensus(etcd => $etcd->peer_url(0)), qr/^1 .*not an answer of etcd/, 'a port that is no gateway');
+like(consensus(etcd => $etcd->peer_url(0)), qr/^1 .*response is not from etcd/, 'a port that is no gateway');
 unlike(consensus(etcd => 'https://shop:SECRET@127.0.0.1:1'), qr/^0|SECRET/, 'a password in the URL');
 $cluster->sql('n2', "ALTER SYSTEM SET pg_haops.etcd_password_file = '$dir/none'");
 like(consensus(), qr/^1 .*n2 cannot use etcd.*does not exist/s, 'a file that one server lacks');
@@ -82,7 +82,7 @@ certify('client', 2);
 $cluster->until_ready('n1');
 
 kill 'STOP', relay_of('n2');
-until_reported('doctor', 'n2 cannot use etcd: the process pg_haops relay does not answer');
+until_reported('doctor', 'n2 cannot use etcd: the pg_haops relay process does not answer');
 like(haops('status'), qr/^3 /, 'the cluster is not ready then');
 kill 'KILL', relay_of('n2');
 $cluster->until_ready('n1');
@@ -91,7 +91,7 @@ $cluster->until_ready('n1');
 $etcd->ctl(qw(put filler), 'x' x 100_000) for 1 .. 90;
 $etcd->ctl(qw(put filler), 'x' x 100_000) while grep { $_->{dbSize} < 13_000_000 } $etcd->statuses;
 kill 'KILL', relay_of('n1');
-until_reported('doctor', 'takes \d+% of the quota');
+until_reported('doctor', 'uses \d+% of its quota');
 1 while eval { $etcd->ctl(qw(put filler), 'x' x 100_000) };
 until_reported('status', 'database space exceeded');
 $etcd->ctl(split ' ') for 'compact --physical ' . $etcd->revision, 'defrag', 'alarm disarm';
@@ -99,7 +99,7 @@ $cluster->until_ready('n1');
 
 my ($key) = $etcd->ctl(qw(get --prefix --keys-only /pg_haops/)) =~ m{^(.*/state)$}m;
 $etcd->ctl('put', $key, 'garbage');
-until_reported('status', 'keys are damaged');
+until_reported('status', 'keys in etcd are damaged');
 like(haops(qw(consensus etcd)), qr/^0 /, 'they are replaced');
 is($writer->lap->{refused}, 0, 'no write was refused');
 

@@ -62,7 +62,7 @@ like($steps, qr/NOT carried over: the tags replicatefrom.*NOT carried over .*max
 is($etcd->ctl(qw(get --prefix /pg_haops)), '', 'and writes nothing');
 $cluster->run_ok('patronictl', '-c', "$dir/n1.yml", qw(pause --wait));
 kill 'TERM', delete $patroni{n1};
-like(create('shop'), qr/^1 .*Patroni still runs on n2/s, 'a Patroni that still runs on the standby');
+like(create('shop'), qr/^1 .*Patroni is still running on n2/s, 'a Patroni that still runs on the standby');
 is($writer->lap->{refused}, 0, 'none of this has disturbed the client');
 
 kill 'TERM', delete $patroni{n2};

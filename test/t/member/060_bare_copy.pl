@@ -15,7 +15,7 @@ $cluster->power_off('n2');
 unlink "$copy/postmaster.pid";
 $cluster->spawn('copy', 'postgres', '-D', $copy, '-c', 'shared_preload_libraries=', '-c', 'listen_addresses=',
 	'-c', "unix_socket_directories=$copy");
-$cluster->until_logged('copy', qr/started streaming|does not say which one it is/);
+$cluster->until_logged('copy', qr/started streaming|does not identify a member/);
 unlike($cluster->log_of('copy'), qr/started streaming/, 'the copy is refused');
 $cluster->run_ok('pg_ctl', '-D', $copy, '-m', 'immediate', 'stop');
 

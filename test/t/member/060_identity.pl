@@ -50,9 +50,9 @@ $cluster->until_streaming($other, $leader);
 	is($cluster->run_ok(@psql, 'SELECT pg_is_in_recovery()'), "t\n", 'S51: the copy stays a standby');
 	my ($status) = $cluster->run(@psql, 'INSERT INTO t VALUES (666)');
 	isnt($status, 0, 'S51: that takes no write');
-	like($cluster->log_of('copy'), qr/takes no part and stays fenced/, 'S51: and says why');
-	unlike($cluster->log_of('copy'), qr/the others would vote|was elected/, 'S51: it has not stood');
-	unlike($cluster->log_of('w1'), qr/speak as member number/, 'S51: nor spoken');
+	like($cluster->log_of('copy'), qr/cannot take part in the cluster, and stays fenced/, 'S51: and says why');
+	unlike($cluster->log_of('copy'), qr/starting pre-vote|was elected/, 'S51: it has not stood');
+	unlike($cluster->log_of('w1'), qr/claim to be member number/, 'S51: nor spoken');
 	$cluster->run_ok('pg_ctl', '-D', $copy, '-m', 'immediate', '-w', 'stop');
 	$cluster->start($leader);
 	$cluster->until_streaming($leader, $other);
@@ -96,7 +96,9 @@ sub restart
 	write_over($path, $old);
 	my $from = length $cluster->log_of($leader);
 	$cluster->start($other);
-	$cluster->until_logged($leader, qr/"$other" came back with an older state than it had: its messages are/, $from);
+	$cluster->until_logged($leader,
+		qr/"$other" returned with an older state file than before, as after a restored snapshot: its messages are/,
+		$from);
 	pass('S52: the leader says that the state went back');
 
 	# Not counted: with it alone, the leader has no majority.
@@ -152,7 +154,7 @@ sub read_frame
 	return $frame;
 }
 
-sub refusals { return scalar(() = $cluster->log_of($_[0]) =~ /no version of the protocol in common/g) }
+sub refusals { return scalar(() = $cluster->log_of($_[0]) =~ /no peer protocol version in common/g) }
 
 my $nobody = [ 0, "\0" x 16, 0 ];
 
@@ -169,7 +171,7 @@ for my $time (1 .. 10)
 	  if $time == 1;
 }
 $cluster->until_logged($leader,
-	qr/the connection from 127\.0\.0\.1:\d+ was cut: the two ends have no version of the protocol/);
+	qr/closed the connection from 127\.0\.0\.1:\d+: the two sides have no peer protocol version/);
 is(refusals($leader), 1, 'S58: in one line of the log, however often it comes');
 
 # We come to it: the witness is of a newer release.
@@ -190,14 +192,14 @@ is(refusals($leader), 1, 'S58: in one line of the log, however often it comes');
 		syswrite $out, frame(HELLO_R, $cluster_id, 0, [ $to, 'w' x 16, 1 ], $id, pack('Cv', 1, 99));
 	}
 	$cluster->until_logged($leader,
-		qr/member w1 can not be reached at \S+: the two ends have no version of the protocol/, $from);
+		qr/could not connect to member w1 at \S+: the two sides have no peer protocol version/, $from);
 	is(refusals($leader), 2, 'S58: the other way round, in one line too');
 	is($cluster->until_writable(20), $leader, 'S58: the cluster goes on without it');
 	is(term($leader), $term, 'S58: in the same term');
 	kill 'TERM', $server;
 	waitpid $server, 0;
 	$cluster->start_witness('w1');
-	$cluster->until_logged($leader, qr/member w1 can be reached/, $from);
+	$cluster->until_logged($leader, qr/connected to member w1/, $from);
 	pass('S58: and it is back as soon as it speaks the same version');
 }
 

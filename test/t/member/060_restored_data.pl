@@ -37,8 +37,8 @@ restore('n1');
 $cluster->start('n1');
 $cluster->pass_time(5);
 is($cluster->leader, '', 'the witness does not elect it');
-like($cluster->log_of('n1'), qr/its data is older than it was/, 'the log says why');
-like(status('n1'), qr/older than it was/, 'and so does status');
+like($cluster->log_of('n1'), qr/this member's data was reverted to an older state/, 'the log says why');
+like(status('n1'), qr/reverted to an older state/, 'and so does status');
 
 $cluster->start('n2');
 is($cluster->until_writable(20), 'n2', 'the other node leads');
@@ -67,15 +67,15 @@ $cluster->sql('n1', 'INSERT INTO kept VALUES (2)');
 $cluster->power_off('n1');
 $cluster->run_ok('sh', '-c', 'rm -r "$0/pg_wal" && cp -a "$1"/. "$0"', $cluster->data('n1'), "$backup.all");
 $cluster->start('n1');
-$cluster->until_logged('n1', qr/"n2" holds WAL up to \S+ that this member wrote and no longer has/);
+$cluster->until_logged('n1', qr/"n2" has WAL up to \S+ that this member wrote but no longer has/);
 $cluster->pass_time(3);
 is($cluster->leader, '', 'a leader that was set back is not elected while a member contradicts it');
-like(status('n2'), qr/^n1: its data is older than it was.*\n.*--force on the member with the most WAL/m,
+like(status('n2'), qr/^n1: its data was reverted to an older state.*\n.*--force on the member with the most WAL/m,
 	'status names the way out');
 like(($cluster->run(force_command('n1')))[2], qr/n2 holds more WAL/, 'which is not on that member');
 force('n2');
 is($cluster->sql($cluster->until_writable(20, 'n2'), 'SELECT count(*) FROM kept'), 2, 'no row is lost');
-$cluster->until_true(sub { status('n2') =~ /^n1: .*ignored\n.*join it again/m }, 'status says why it is not heard');
+$cluster->until_true(sub { status('n2') =~ /^n1: .*ignore it\n.*join it again/m }, 'status says why it is not heard');
 
 # Who wants the old data back says so.
 $cluster->stop($_) for qw(n1 n2);

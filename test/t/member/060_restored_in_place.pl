@@ -33,11 +33,11 @@ is($cluster->sql('n2', 'INSERT INTO t VALUES (1) RETURNING i'), 1, 'a person can
 
 # A backup from before 1.2 is in this state from its start.
 sub status { return join ' ', $cluster->run(qw(pg_haops status --events --data), $cluster->data('n1')) }
-ok($cluster->until_true(sub { status() =~ /at the address of n2 runs a server that is no member/ }, 'it is found'),
-	'status reports the second primary');
+ok($cluster->until_true(sub { status() =~ /a server that is not a member, .* runs at the address of n2/ },
+	'it is found'), 'status reports the second primary');
 $cluster->stop('n2');
 $cluster->until_true(sub { status() =~ /address of n2 is gone/ }, 'the leader sees it go');
-unlike(status(), qr/runs a server that is no member/, 'until it is stopped');
+unlike(status(), qr/a server that is not a member/, 'until it is stopped');
 
 undef $cluster;
 done_testing();

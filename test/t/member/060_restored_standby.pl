@@ -28,7 +28,7 @@ sub commit_and_restore
 		'cd "$0" && ls | grep -vE "^pg_haops$|\.conf$" | xargs rm -r && cp -an "$1"/. . && rm -r "$1"',
 		$cluster->data($standby), $copy);
 	$cluster->start($standby);
-	$cluster->until_logged($standby, qr/its data is older than it was/, $from);
+	$cluster->until_logged($standby, qr/this member's data was reverted to an older state/, $from);
 	$cluster->pass_time(3);
 	is($cluster->leader, '', "$what is not elected");
 	$cluster->start($leader);

@@ -71,7 +71,7 @@ $cluster->until_true(sub { !grep { $cluster->postmaster($_) } $leader, $holder }
 $cluster->until_true(sub { !$cluster->postmaster($leader) }, 'it has ended');
 my $from = length $cluster->log_of($leader);
 restore($leader);
-$cluster->until_logged($leader, qr/its data is older than it was/, $from);
+$cluster->until_logged($leader, qr/this member's data was reverted to an older state/, $from);
 $cluster->pass_time(4);
 is($cluster->sql($third, 'SELECT pg_is_in_recovery()'), 't', 'nor does a backup that was promoted elsewhere');
 

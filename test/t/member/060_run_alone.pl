@@ -50,8 +50,8 @@ sub refused_until_cloned
 	unlink $log;
 	isnt(($cluster->run('pg_ctl', '-D', $data, '-l', $log, 'start'))[0], 0, "$what: the member does not start")
 	  or BAIL_OUT('it runs');
-	like($cluster->log_of('alone'), qr/needs a clone: its data has run as a primary.*pg_haops rejoin --clone/s,
-		'and says what to do');
+	like($cluster->log_of('alone'),
+		qr/needs a clone: the data directory has run as a primary.*pg_haops rejoin --clone/s, 'and says what to do');
 	like(($cluster->run('pg_haops', 'rejoin', '--data', $data))[2], qr/needs a clone/, 'so does pg_haops rejoin');
 	$cluster->sql($leader, 'INSERT INTO t VALUES (' . ++$rows . ')');
 	$cluster->run_ok('pg_haops', 'rejoin', $how == \&single ? '--allow-clone' : '--clone', '--data', $data);

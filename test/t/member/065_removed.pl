@@ -17,7 +17,7 @@ $cluster->pass_time(1.5);    # its vote lockout
 my ($status, $out, $err) =
   $cluster->run('pg_haops', 'failover', '--force', '--yes-i-accept-loss', 'story', '--data', $cluster->data($removed));
 isnt($status, 0, 'it is refused');
-like($err, qr/join it again/, 'with what to do');
+like($err, qr/add this member again with pg_haops join|join it again/, 'with what to do');
 is($cluster->sql($removed, 'SELECT pg_is_in_recovery()'), 't', 'and stays a standby');
 
 undef $cluster;

@@ -15,7 +15,8 @@ for my $name (qw(n2 w1))
 	my $copy = $cluster->data("copy_of_$name");
 
 	$cluster->run_ok('sh', '-c', 'cp -a "$0" "$1"; rm -f "$1/postmaster.pid"', $cluster->data($name), $copy);
-	like((relocate($copy))[2], qr/$name answers at .*: this directory is a copy/, "not beside the original $name");
+	like((relocate($copy))[2], qr/$name is still running at .*, so this directory is a copy/,
+		"not beside the original $name");
 }
 
 $cluster->stop($_) for qw(n2 n1);
@@ -25,8 +26,8 @@ $cluster->run_ok('sh', '-c', 'cp -a "$0" "$0.new" && rm -r "$0" && mv "$0.new" "
   for qw(n1 n2 w1);
 $cluster->start('n1');
 like(($cluster->run('pg_haops', 'status', '--data', $cluster->data('n1')))[2],
-	qr/if it was moved, run pg_haops relocate/, 'status names the way out');
-like((relocate($cluster->data('n1')))[2], qr/stop it first/, 'the server must be stopped for it');
+	qr/if this member was moved, run pg_haops relocate/, 'status names the way out');
+like((relocate($cluster->data('n1')))[2], qr/stop the server first/, 'the server must be stopped for it');
 $cluster->stop('n1');
 
 is((relocate($cluster->data($_)))[0], 0, "$_ is relocated") for qw(n1 n2 w1);
@@ -35,7 +36,7 @@ $cluster->start_witness('w1');
 my $leader = $cluster->until_writable;
 is($cluster->sql($leader, 'SELECT i FROM kept'), 1, 'the cluster takes writes');
 is(($cluster->run('pg_haops', 'status', '--wait', 30, '--data', $cluster->data($leader)))[0], 0, 'and all are back');
-like($cluster->log_of($_), qr/a new place for its directory, asked for by \w+ at /, "$_ says who did it")
+like($cluster->log_of($_), qr/move of this member's directory, requested by \w+ at /, "$_ says who did it")
   for 'n2', 'w1';
 
 undef $cluster;

@@ -65,14 +65,16 @@ my ($standby) = $cluster->others($leader);
 $cluster->until_streaming($standby, $leader);
 is($cluster->member('w1')->{state}, 'voting', 'the cluster is there again, with its witness');
 like(($cluster->run('pg_haops', 'status', '--events', '--data', $cluster->data($leader)))[1],
-	qr/ $standby .*address 10\.9\.1\.\d+ for member "$leader", asked for by \w+ at /, 'the trail says who did it');
+	qr/ $standby .*address 10\.9\.1\.\d+ for member "$leader", requested by \w+ at /, 'the trail says who did it');
 
 $cluster->stop($standby);
 move($standby, '10.9.2.');
 correct($standby);
 my ($status, $out, $err) = address($standby, $standby);
 is($status, 0, 'one of them moves while the cluster runs') or diag $err;
-like($out, qr/^the cluster knows the new addresses\nthis member knows them, and can be started$/m, 'and all know it');
+my $saved = 'the new addresses are saved';
+like($out, qr/^$saved in the cluster configuration\n$saved on this member, which can now be started$/m,
+	'and all know it');
 $cluster->start($standby);
 $cluster->until_streaming($standby, $leader);
 $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($standby));
@@ -105,15 +107,17 @@ pass('what a witness remembers does not undo the move');
 
 ($status, $out, $err) = $cluster->run('pg_haops', 'address', '--data', $cluster->data('n1'), '--member', 'n1=10.9.1');
 is($status, 1, 'a name is no address');
-like($err, qr/error: "n1=10.9.1" is no NAME=ADDRESS\n/, 'which is said');
+like($err, qr/error: "n1=10.9.1" is not of the form NAME=ADDRESS\n/, 'which is said');
 {
 	my $leads = $cluster->until_writable;
 
 	like(($cluster->run('pg_haops', 'address', '--data', $cluster->data($leads), '--member', "$leads=127.0.0.99"))[2],
-		qr/error: $leads leads, and does not answer at 127.0.0.99/, 'a leader is not moved to where nobody finds it');
+		qr/error: $leads is the leader, and does not answer at the new address 127.0.0.99/,
+		'a leader is not moved to where nobody finds it');
 	my ($follows) = $cluster->others($leads);
 	like(($cluster->run('pg_haops', 'address', '--data', $cluster->data($leads), '--member', "$follows=127.0.0.99"))[2],
-		qr/error: $follows answers at \S+, and not at 127.0.0.99/, 'nor is a standby that runs');
+		qr/error: $follows answers at the old address \S+, but not at the new address 127.0.0.99/,
+		'nor is a standby that runs');
 }
 
 undef $cluster;

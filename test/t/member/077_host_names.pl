@@ -154,7 +154,7 @@ sub forward
 
 my $public = HaNet::SWITCH_IP;
 like(join_n3('n3.test', 'typo.test'), qr/^1 .*--peer: could not resolve host name "typo.test"/s, 'an unknown name');
-like(join_n3('n2.test', 'n3.test'), qr/^1 .*--address n2.test.*does not arrive/s, 'the name of another machine');
+like(join_n3('n2.test', 'n3.test'), qr/^1 .*--address n2.test.*did not reach/s, 'the name of another machine');
 like(join_n3($public, 'n3.test'), qr/^1 .*not an address of this machine.*NAT/s, 'NAT is named as a cause');
 $cluster->add_node('n3')->{port} = 5432;
 forward('n3');

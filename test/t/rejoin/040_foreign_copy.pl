@@ -28,7 +28,7 @@ sub refused
 	my (undef, undef, $error) = $cluster->run('pg_haops', 'join', '--adopt', '--data', $data, '--name', 'n2',
 		'--key', $cluster->state_file('n1', 'key'), '--through', "127.0.0.1:$leader->{peer}",
 		'--address', "127.0.0.1:$node->{port}", '--peer', "127.0.0.1:$node->{peer}");
-	return like($error, qr/has run as a server of its own: its WAL at \S+ is not the leader's/, $what);
+	return like($error, qr/has run as an independent primary: its WAL at \S+ differs from the leader's/, $what);
 }
 
 $cluster->run_ok('pg_haops', 'leave', '--data', $data);

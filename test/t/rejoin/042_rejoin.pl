@@ -138,7 +138,7 @@ ok(!-e $cluster->data($old) . '/only_theirs', 'S46: and nothing of the other one
 is($cluster->sql($old, 'SHOW port'), $cluster->node($old)->{port}, 'S46: on its own port');
 # Three are this story's; autovacuum may have added some.
 like(slurp("$dir/$old.log"),
-	qr/WAL from \S+ to \S+ on timeline \d+ was discarded, with [3-9] commits; it is kept in \S*lost/,
+	qr/WAL from \S+ to \S+ on timeline \d+ was discarded, with [3-9] commits; a copy was saved in \S*lost/,
 	'S47: says what was lost');
 $cluster->until_true(
 	sub {
@@ -159,7 +159,7 @@ for my $how (@{ HaOps::amount([ 'late' ], [ 'fails', 'early', 'late' ]) })
 	$cluster->begin_start($old);
 	if ($how eq 'fails')
 	{
-		until_logged($old, qr/pg_rewind against \S+ ended with exit code 1/);
+		until_logged($old, qr/pg_rewind against \S+ exited with code 1/);
 	}
 	else
 	{
@@ -224,7 +224,7 @@ for my $how (@{ HaOps::amount([ 'another leader' ], [ 'another term', 'another l
 		hand_over($third, $new);
 	}
 	like((pg_haops('doctor', '--data', $cluster->data($old)))[1],
-		qr/^BAD\s+a rewind .* was cut off\n\s+-> .*start of the server/m, "S43 $how: doctor names a start");
+		qr/^BAD\s+a rewind .* was interrupted\n\s+-> .*start the server/m, "S43 $how: doctor names a start");
 	$cluster->start($old);
 	$cluster->start($new) if $how eq 'another leader';
 	ok(all_well(), "S43 $how: the rewind began again");
@@ -269,7 +269,7 @@ check_rows('S44');
 ($old, $new) = diverge();
 break_pg_rewind('nothing', $old);
 $cluster->start($old);
-until_logged($old, qr/this member needs a clone: pg_rewind finds nothing to rewind/);
+until_logged($old, qr/this member needs a clone: pg_rewind found nothing to rewind/);
 ok(-e state_file($old, 'needs_clone') && !-e state_file($old, 'rewinding'), 'E9: it needs a clone');
 $cluster->until_true(sub { defined $cluster->sql_or_error($old, 'SELECT 1') }, "E9: $old serves");
 mend_pg_rewind();
@@ -293,7 +293,7 @@ $cluster->spawn($old, 'postgres', '-D', $cluster->data($old), '-c', 'shared_prel
 	'-c', 'primary_conninfo=');
 $cluster->until_true(sub { defined $cluster->sql_or_error($old, 'SELECT 1') }, "$old runs without the library");
 like(($cluster->run('pg_haops', 'doctor', '--data', $cluster->data($new)))[1],
-	qr/address of $old a PostgreSQL runs without pg_haops/, 'which doctor tells on another member');
+	qr/PostgreSQL server at the address of $old runs without pg_haops/, 'which doctor tells on another member');
 $cluster->sql($old, 'SELECT pg_promote()');
 $cluster->sql($old, 'INSERT INTO kept VALUES (1)');
 $cluster->kill_postmaster($old);
@@ -303,7 +303,8 @@ my ($tli, $end_tli) =
 cmp_ok($end_tli, '>', $tli, 'E9b: its timeline has no checkpoint');
 $cluster->start($old);
 $cluster->until_streaming($old, $new);
-like(slurp("$dir/$old.log"), qr/no checkpoint was completed on timeline $end_tli: crash recovery/, 'E9b: it is seen');
+like(slurp("$dir/$old.log"), qr/no checkpoint was completed on timeline $end_tli; running crash recovery/,
+	'E9b: it is seen');
 ok(all_well(), 'E9b: it is back by itself');
 check_rows('E9b');
 
@@ -315,8 +316,8 @@ $cluster->begin_start($old);
 $cluster->until_true(sub { -e "$dir/broken" }, 'pg_rewind hangs');
 ($third) = grep { $_ ne $new } others($old);
 hand_over($new, $third);
-until_logged($old, qr/$new does not lead in term \d+ any more/);
-until_logged($old, qr/$third leads in term \d+ now, and it was decided for another one: to be rewound/);
+until_logged($old, qr/$new is unreachable, or is no longer the leader of term \d+/);
+until_logged($old, qr/$third is the leader of term \d+ \(WAL histories compared again\): this member needs a rewind/);
 $cluster->until_streaming($old, $third);
 mend_pg_rewind();
 ok(all_well(), 'new leader before the rewind: rewound to that one');

@@ -24,7 +24,7 @@ $cluster->until_true(
 		$cluster->data('n3')))[0] == 0 },
 	'n3 is forced');
 $cluster->begin_start('n1');
-ok($cluster->until_true(sub { status('n3') =~ /no longer has their WAL: save them/ }, 'n1 waits'),
+ok($cluster->until_true(sub { status('n3') =~ /their WAL is missing; save that data/ }, 'n1 waits'),
 	'status says why the old leader is not cloned');
 $cluster->until_true(sub { defined $cluster->sql_or_error('n1', 'SELECT 1') }, 'n1 answers');
 is($cluster->sql('n1', 'SELECT count(*) FROM t'), 7, 'and its rows can be read there');

@@ -18,10 +18,10 @@ $cluster->sql($leader, $_)
   for ("SELECT pg_logical_emit_message(true, 'a', 'b')", 'SELECT pg_switch_wal()', 'CHECKPOINT') x 5;
 $cluster->replace_program('pg_basebackup', 'echo "pg_basebackup: error: No space left on device" >&2; exit 1');
 $cluster->begin_start($standby);
-ok($cluster->until_logged($standby, qr/tried again in 2 s/), 'a clone is tried again');
+ok($cluster->until_logged($standby, qr/retrying in 2 s/), 'a clone is tried again');
 
 mkdir $cluster->state_file($standby, 'rejoin_failed.new') or die $!;
-ok($cluster->until_logged($standby, qr/tried again in 8 s/), 'the pause grows, even without its file');
+ok($cluster->until_logged($standby, qr/retrying in 8 s/), 'the pause grows, even without its file');
 $cluster->until_logged($standby, qr/auto_clone has given up/);
 $cluster->replace_program('pg_basebackup');
 $cluster->pass_time(20);

@@ -32,7 +32,7 @@ for (1 .. 5)
 }
 $cluster->replace_program('pg_basebackup', 'echo "pg_basebackup: error: No space left on device" >&2; exit 1');
 $cluster->begin_start($standby);
-$cluster->until_true(sub { $cluster->log_of($standby) =~ /tried again in 16 s/ }, 'the pause is long', 90);
+$cluster->until_true(sub { $cluster->log_of($standby) =~ /retrying in 16 s/ }, 'the pause is long', 90);
 my $from = length $cluster->log_of($standby);
 $cluster->pass_time(4);    # it has asked for the next clone
 $cluster->run_ok('touch', $cluster->dir . '/up');

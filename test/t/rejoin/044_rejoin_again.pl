@@ -57,21 +57,21 @@ sub leave_verdict
 my ($old, $new) = diverge();
 my @clients = use_up_connections($new);
 $cluster->begin_start($old);
-$cluster->until_logged($old, qr/pg_rewind against $new ended with exit code 1/);
+$cluster->until_logged($old, qr/pg_rewind against $new exited with code 1/);
 $cluster->until_true(sub { defined $cluster->sql_or_error($old, 'SELECT 1') }, "$old serves as a standby");
 ok(!-e needs_clone($old), 'no free connection is no reason for a clone');
-$cluster->until_logged($old, qr/tried again in 4 s/);
+$cluster->until_logged($old, qr/retrying in 4 s/);
 pass('the pause grows');
 $cluster->until_true(
 	sub {
 		($cluster->run('pg_haops', 'status', '--events', '--data', $cluster->data($new)))[1] =~
-		  /$old .*can't rejoin: [^:]*connection.*\(pg_rewind against $new\); tried again/;
+		  /$old .*could not rejoin: [^:]*connection.*\(pg_rewind against $new\); retrying/;
 	}, 'the other member tells why');
 pass('the reason is an event, the cause first');
 $cluster->until_true(
 	sub {
 		($cluster->run('pg_haops', 'status', '--data', $cluster->data($new)))[1] =~
-		  /^$old: can't rejoin: [^:]*connection/m;
+		  /^$old: could not rejoin: [^:]*connection/m;
 	}, 'status tells why');
 pass('and in the status of the other member');
 end_clients($new, @clients);
@@ -93,7 +93,7 @@ ok(!-e needs_clone($old), 'and it is gone');
 @clients = use_up_connections($new);
 my $from = length $cluster->log_of($old);
 $cluster->begin_start($old);
-$cluster->until_logged($old, qr/tried again in 4 s/, $from);
+$cluster->until_logged($old, qr/retrying in 4 s/, $from);
 $cluster->stop($old);
 end_clients($new, @clients);
 leave_verdict($old);
@@ -109,7 +109,7 @@ $cluster->until_streaming($old, $new);
 $cluster->sql($new, "SET allow_system_table_mods = on;
 	UPDATE pg_authid SET rolvaliduntil = '2000-01-01' WHERE rolname = 'haops_replicator'");
 ($status, $out) = $cluster->run('pg_haops', 'doctor', '--data', $cluster->data($new));
-like($out, qr/^BAD .*password authentication failed.*\n\s+-> (?!.*firewall).*the leader fixes that/m,
+like($out, qr/^BAD .*password authentication failed.*\n\s+-> (?!.*firewall).*the leader resets it/m,
 	'an expired password is named, and what to do');
 $cluster->sql($new, "SET allow_system_table_mods = on;
 	UPDATE pg_authid SET rolvaliduntil = 'infinity' WHERE rolname = 'haops_replicator'");
@@ -129,7 +129,7 @@ sub set_sockets
 }
 
 my $next = $old;
-my $inside = 'sockets .* in (?:the|its) data directory';
+my $inside = 'sockets are in the data directory';
 set_sockets($next, $cluster->dir . ', .');
 $cluster->until_streaming($next, $new);
 ($status, $out) = $cluster->run('pg_haops', 'doctor', '--data', $cluster->data($next));
@@ -138,7 +138,8 @@ like($out, qr/^BAD .*$inside.*\n\s+-> set unix_socket_directories/m, 'doctor say
 $cluster->begin_start($old);
 $cluster->until_true(
 	sub {
-		($cluster->run('pg_haops', 'status', '--data', $cluster->data($new)))[1] =~ /^$old: can't rejoin: .*$inside/m;
+		($cluster->run('pg_haops', 'status', '--data', $cluster->data($new)))[1] =~
+		  /^$old: could not rejoin: .*data directory of $new contains socket files/m;
 	},
 	'status says so after it');
 set_sockets($new, $cluster->dir);

@@ -36,7 +36,7 @@ for my $cut_off (0, 1)
 		$cluster->sql($old, 'CHECKPOINT') for 1, 2;
 	}
 	kill 'CONT', @stopped;
-	$cluster->until_true(sub { substr($cluster->log_of($old), $from) =~ /kept in \S*lost|needs a clone/ }, 'tried');
+	$cluster->until_true(sub { substr($cluster->log_of($old), $from) =~ /saved in \S*lost|needs a clone/ }, 'tried');
 	unlike(substr($cluster->log_of($old), $from), qr/needs a clone/,
 		$cut_off ? 'rewound after checkpoints without a lease' : 'rewound after its shutdown checkpoint') or last;
 	$cluster->until_streaming($old, $new);

@@ -42,7 +42,8 @@ $cluster->start($new);
 $cluster->until_streaming($new, $old);
 diverge('CREATE TABLE t ()', 'SELECT 1', 'track_commit_timestamp was turned on');
 clone();
-diverge('CREATE DATABASE d STRATEGY file_copy', 'SELECT 1', 'a database was moved or copied');
+diverge('CREATE DATABASE d STRATEGY file_copy', 'SELECT 1',
+	'a rewind is unsafe after ALTER DATABASE SET TABLESPACE or CREATE DATABASE');
 clone();
 
 # Checksums are turned on one member at a time.
@@ -59,12 +60,13 @@ restart_with($new, '--enable');
 $cluster->sql($old, 'ALTER SYSTEM SET wal_log_hints = on');
 restart_with($old, '--disable');
 $cluster->run_ok('pg_haops', 'resume', '--data', $cluster->data($cluster->until_writable));
-diverge('CREATE TABLE u ()', 'SELECT 1', 'the leader has data checksums');
+diverge('CREATE TABLE u ()', 'SELECT 1', 'data checksums are enabled on the leader');
 clone();
 
 # One path, and another directory for each member.
 mkdir $cluster->data($_) . '/pgsql_tmp_space' for $old, $new;
-diverge(("CREATE TABLESPACE a LOCATION '/proc/self/cwd/pgsql_tmp_space'") x 2, 'the leader has another tablespace');
+diverge(("CREATE TABLESPACE a LOCATION '/proc/self/cwd/pgsql_tmp_space'") x 2,
+	'the leader and this member have different tablespaces');
 
 undef $cluster;
 done_testing();

@@ -29,14 +29,14 @@ symlink "$dir/space2", "$dir/n2/pgsql_tmp_space";
 my $create = "CREATE TABLESPACE a LOCATION '/proc/self/cwd/pgsql_tmp_space'";
 $cluster->sql('n2', $_) for $create, 'DROP TABLESPACE a', $create, 'CREATE TABLE t TABLESPACE a AS SELECT 1';
 $cluster->begin_start('n1');
-ok($cluster->until_true(sub { said('status', 'n2') =~ /doctor there names the cause/ }, 'status'), 'status tells');
+ok($cluster->until_true(sub { said('status', 'n2') =~ /doctor on it to see the cause/ }, 'status'), 'status tells');
 like(said('doctor', 'n1'), qr/each\s+tablespace\s+of\s+n2/, 'and doctor names it');
 $cluster->sql('n2', 'CREATE EXTENSION pg_haops');
 ok($cluster->until_true(sub { $cluster->sql('n2', "SELECT fires FROM haops.preview_alert('standby_no_wal')") eq 't' },
 	'the rule'), 'so does an alert');
 symlink "$dir/space1", "$dir/n1/pgsql_tmp_space";
 $cluster->until_streaming('n1', 'n2');
-unlike($cluster->log_of('n1'), qr/(?<!its rewind or )clon/, 'the rewind goes on');
+unlike($cluster->log_of('n1'), qr/(?<!rewind or )(?<!restart or )clon/, 'the rewind goes on');
 is((stat $unchanged)[9], 1, 'and keeps the files that have not changed');
 is(scalar(() = glob "$dir/n1/pg_tblspc/*"), 1, 'E39: and leaves no link of a dropped tablespace');
 

@@ -22,7 +22,7 @@ $cluster->until_true(sub { -e "$dir/copied" }, 'the copy is there');
 
 my $server = $cluster->begin_start($member);
 $cluster->until_true(sub { !$cluster->lives($server) }, 'the server has ended');
-like($cluster->log_of($member), qr/another process works with the state/, 'no server starts beside a clone');
+like($cluster->log_of($member), qr/another process is using the state/, 'no server starts beside a clone');
 
 $cluster->sql($leader, 'INSERT INTO t VALUES (2)');
 $cluster->until_true(sub { ($cluster->member($member)->{sync} // '') eq 'async' }, "no commit waits for $member");

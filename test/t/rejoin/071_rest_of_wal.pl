@@ -43,7 +43,8 @@ exit 0
 END
 $cluster->begin_start($old);
 $cluster->until_streaming($old, $new);
-like($cluster->log_of($old), qr/can't be fetched.*can't be fetched/s, 'a fetch that is cut off again and again ends');
+like($cluster->log_of($old), qr/could not fetch the latest WAL.*could not fetch the latest WAL/s,
+	'a fetch that is cut off again and again ends');
 unlike($cluster->log_of($old), qr/cloning from/, 'without a clone');
 
 ($old, $new) = diverge();

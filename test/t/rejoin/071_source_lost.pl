@@ -42,7 +42,7 @@ my $load = $cluster->client($source,
 	'DO $$ BEGIN LOOP INSERT INTO t SELECT generate_series(1, 100); COMMIT; PERFORM pg_sleep(0.01); END LOOP; END $$');
 $cluster->until_true(sub { $cluster->sql($source, 'SELECT count(*) > 1000 FROM t') eq 't' }, 'it writes');
 my ($status, $out, $err) = $cluster->run('pg_haops', 'rejoin', '--data', $cluster->data('n1'));
-like($err, qr/the data directory is a standby's of/, 'a member is rewound') or diag $out;
+like($err, qr/the data directory is ready to start as a standby of/, 'a member is rewound') or diag $out;
 lose($source, @senders);
 eval { $load->{run}->finish };
 is($cluster->until_writable(30, $next), $next, 'the third one leads, without the WAL of the second');
@@ -50,7 +50,7 @@ is($cluster->until_writable(30, $next), $next, 'the third one leads, without the
 $cluster->replace_program('pg_rewind', 'echo "pg_rewind: error: no free connection"; exit 1');
 my $from = length $cluster->log_of('n1');
 $cluster->start('n1');
-$cluster->until_logged('n1', qr/tried again in/, $from);
+$cluster->until_logged('n1', qr/retrying in/, $from);
 like(substr($cluster->log_of('n1'), $from), qr/consistent recovery state reached/,
 	'the rewound server is consistent without its source');
 
@@ -60,7 +60,7 @@ $cluster->replace_program('pg_rewind');
 $from = length $cluster->log_of('n1');
 $cluster->start('n1');
 like(substr($cluster->log_of('n1'), $from),
-	qr/removed "pg_wal\/\w+\.history": this server has WAL that is not part of that timeline/,
+	qr/removed "pg_wal\/\w+\.history": this server has WAL that is not part of the file's timeline/,
 	'it does not aim at a timeline on which it can not be consistent');
 $cluster->until_streaming('n1', $next);
 is($cluster->sql('n1', 'SELECT count(*) FROM t'), '1000', 'it has the rows of the new leader, and no others');

@@ -38,7 +38,8 @@ $cluster->power_off($new);
 $cluster->start($old);
 $cluster->until_writable(60, $old);
 my (undef, @said) = $cluster->run('prlimit', '--as=1500000000', 'pg_haops', 'rejoin', '--data', $cluster->data($new));
-like("@said", qr/crash recovery first.*the data directory is a standby's/s, 'it is rewound on a small machine');
+like("@said", qr/crash recovery first.*the data directory is ready to start as a standby/s,
+	'it is rewound on a small machine');
 
 undef $cluster;
 done_testing();

@@ -32,7 +32,7 @@ truncate($cluster->data($new) . "/$path", 8 * 8192) or die $!;    # empty pages,
 make_path("$space/PG_1_1", "$space/PG_2_2");
 symlink($space, $cluster->data($old) . '/pg_tblspc/99999') or die $!;
 $cluster->thaw($old);
-$cluster->until_logged($old, qr/another version of PostgreSQL has data in/);
+$cluster->until_logged($old, qr/contains data of another PostgreSQL version/);
 ok(-d "$space/PG_1_1", 'what is not its own stays');
 unlink $cluster->data($old) . '/pg_tblspc/99999';
 

@@ -65,7 +65,7 @@ for my $long (1, 0)
 	$cluster->until_streaming($reader, $old);
 	checkpoint($cluster, $old, $reader);
 	is($cluster->sql($reader, 'SELECT count(*) FROM t'), 1000, 'a transaction that counted as aborted has committed');
-	unlike($cluster->log_of($reader), qr/no rewind repairs/, 'a short one costs no clone') if !$long;
+	unlike($cluster->log_of($reader), qr/pg_rewind cannot repair/, 'a short one costs no clone') if !$long;
 }
 
 {

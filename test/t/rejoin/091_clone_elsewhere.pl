@@ -93,9 +93,9 @@ $cluster->until_true(sub { my @made = glob "$dir/disk_$member/late/PG_*"; @made 
 $cluster->stop($member);
 $cluster->run_ok(qw(mount -t tmpfs -o), 'size=50m,mode=700', 'none', "$dir/moved");
 $cluster->run_ok('truncate', '-s', '60M', (glob "$dir/disk_$leader/ts/PG_*/*")[0] . '/99999');
-like((clone())[2], qr{the copy needs 60 MB, and there are only 50 MB for "$dir/moved/}, 'each volume has its share');
+like((clone())[2], qr{the copy needs 60 MB, but only 50 MB are free for "$dir/moved/}, 'each volume has its share');
 $cluster->run_ok('dd', 'if=/dev/zero', "of=$dir/moved/full", 'bs=1M', 'count=50');
-like((clone())[2], qr{there are only 0 MB}, 'a full one is not taken for one of unknown size');
+like((clone())[2], qr{but only 0 MB are free}, 'a full one is not taken for one of unknown size');
 $cluster->run_ok('umount', "$dir/moved");
 
 # The WAL that a consumer has not read is copied, too.
@@ -103,7 +103,7 @@ $cluster->sql($leader, $_) for "SELECT pg_create_physical_replication_slot('lags
   ("SELECT pg_logical_emit_message(true, 'a', 'b')", 'SELECT pg_switch_wal()') x 4;
 my $wal = Cwd::abs_path($cluster->data($member) . '/pg_wal');
 $cluster->run_ok(qw(mount -t tmpfs -o), 'size=290m,mode=700', 'none', $wal);
-like((clone())[2], qr{the copy needs 3\d\d MB, and there are only 290 MB}, "and counts for the WAL's volume");
+like((clone())[2], qr{the copy needs 3\d\d MB, but only 290 MB are free}, "and counts for the WAL's volume");
 $cluster->run_ok('umount', $wal);
 
 undef $cluster;

@@ -23,7 +23,7 @@ $cluster->until_streaming($third, $source);
 $cluster->replace_program('pg_receivewal', 'echo "pg_receivewal: error: no free connection"; exit 1');
 my $from = length $cluster->log_of($old);
 $cluster->begin_start($old);
-$cluster->until_logged($old, qr/can't be fetched/, $from);
+$cluster->until_logged($old, qr/could not fetch the latest WAL/, $from);
 kill 'KILL', $cluster->pids($third);
 $cluster->until_true(sub { !$cluster->postmaster($third) }, "$third is gone");
 kill 'KILL', split ' ', $cluster->sql($source, "SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'");

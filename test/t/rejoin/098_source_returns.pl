@@ -28,9 +28,10 @@ $cluster->until_true(sub { -e $begun }, 'the dry run has begun');
 $cluster->replace_program('pg_rewind');
 $cluster->power_off($third);
 kill 'KILL', $cluster->sql($source, "SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'");
-$cluster->until_logged($old, qr/$source does not lead in term/, $from);
+$cluster->until_logged($old, qr/$source is unreachable, or is no longer the leader of term/, $from);
 $cluster->until_streaming($old, $source);
-unlike(substr($cluster->log_of($old), $from), qr/the server starts as a standby/, 'the rewind waited for its source');
+unlike(substr($cluster->log_of($old), $from), qr/starting the server as a standby/,
+	'the rewind waited for its source');
 is($cluster->sql($old, "SELECT to_regclass('t')"), '', 'and was done');
 
 undef $cluster;

@@ -9,7 +9,7 @@ my $cluster = HaOps->new(nodes => 2, witnesses => 1, options => $HaBackup::QUICK
 sub told { return join '', ($cluster->run('pg_haops', @_, '--data', $cluster->data('n1')))[ 1, 2 ] }
 sub copies { return join ' ', map { scalar(() = $cluster->log_of($_) =~ /command: BASE_BACKUP/g) } qw(n1 n2) }
 
-like(told(qw(tag n2 clone-from)), qr/copies come from n2/, 'a tag');
+like(told(qw(tag n2 clone-from)), qr/new copies are taken from n2/, 'a tag');
 told(qw(tag n2 never-synchronous));
 like(told(qw(status --wide)), qr/n2 .* never-synchronous,clone-from /, 'stays beside another one');
 $cluster->sql('n1', 'CREATE TABLE t AS SELECT generate_series(1, 1000)');
@@ -65,7 +65,8 @@ my @spoilt = spoil('n2');
 like(told(qw(reinit n1)), qr/n1 is back/, 'when the copy of the standby breaks off, the leader is copied');
 told(qw(status --wait 60));
 push @spoilt, spoil('n3');
-like(told(qw(reinit n1)), qr/n1 was NOT copied, and runs with its old data.*unreadable/s, 'no copy is no success');
+like(told(qw(reinit n1)), qr/n1 was NOT cloned, and is running with its old data.*unreadable/s,
+	'no copy is no success');
 unlink @spoilt;
 
 # ---- A standby that is delayed on purpose ----
@@ -97,6 +98,6 @@ $cluster->run_ok(@key, qw(-subj /CN=n2 -keyout), "$dir/n2.key", '-out', "$dir/n2
 	"$dir/ca.key");
 $cluster->sql('n2', $_) for "ALTER SYSTEM SET ssl_cert_file = '$dir/n2.crt'",
   "ALTER SYSTEM SET ssl_key_file = '$dir/n2.key'", 'SELECT pg_reload_conf()';
-ok($cluster->until_true(sub { told(qw(config diff)) =~ /n3 has no certificate of \/CN=company/ }, 'it is seen'),
+ok($cluster->until_true(sub { told(qw(config diff)) =~ /n3 has no certificate issued by \/CN=company/ }, 'it is seen'),
 	'a standby that clients would refuse is named');
 done_testing();
