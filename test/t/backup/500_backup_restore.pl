@@ -45,12 +45,13 @@ is($backup->ask_at($lsn, $count), 5001, 'a position');
 is($backup->ask_at('named', $count), 5002, 'a restore point');
 is($backup->ask_at($first->{backup}, $count), 5000, 'the end of a backup');
 is($backup->ask_at('2099-01-01 00:00Z', $count), 5003, 'the future');
-like($backup->{said}, qr/no commit after .*: this is --to latest/, 'is said to be the latest');
+like($backup->{said}, qr/no commit after .*, so the result is the same as with --to latest/,
+	'is said to be the latest');
 like($backup->ask_at('2020-01-01 00:00Z', $count), qr/before the end of the oldest backup/, 'the past is refused');
-like($backup->ask_at('FF/0', $count), qr/the WAL in the repository ends at/, 'and a position that is not there');
+like($backup->ask_at('FF/0', $count), qr/the WAL in the repository, which ends at/, 'and a position that is not there');
 like($backup->ask_at('yesterday', $count), qr/no restore point "yesterday"/, 'and a name');
 ok(!-e "$dir/restored", 'before anything is written');
-like(($backup->run('restore', '--to', 'latest', '--data', $cluster->data('n2')))[2], qr/overwrites nothing/,
+like(($backup->run('restore', '--to', 'latest', '--data', $cluster->data('n2')))[2], qr/never overwrites files/,
 	'a directory that is not empty is refused');
 
 {
@@ -98,28 +99,28 @@ $cluster->run_ok('pg_ctl', '-D', "$dir/copy", '-m', 'immediate', 'stop');
 # ---- Keys, and a second server ----
 
 my $other = bless { %$backup, dir => "$dir/other" }, 'HaBackup';
-like(($cluster->run($other->command))[2], qr/the backup server in .*repository serves this cluster/, 'one is enough');
+like(($cluster->run($other->command))[2], qr/already has a backup server, at .*repository/, 'one is enough');
 $other->{key} = $cluster->key;
-like(($cluster->run($other->command))[2], qr/is no key for a backup server/, "the cluster's key is refused");
+like(($cluster->run($other->command))[2], qr/is not a backup server key file/, "the cluster's key is refused");
 my $as_backup = "hostaddr=127.0.0.1 host=haops_backup user=haops_backup dbname=postgres passfile=$dir/old.key"
   . " sslrootcert=$dir/old.key sslmode=require port=" . $cluster->node('n1')->{port};
 $cluster->run_ok('cp', '-p', $backup->{key}, "$dir/old.key");
 like(($cluster->run('psql', '-Xw', $as_backup, '-c', $_))[2], qr/permission denied/, "its role can't: $_")
   for 'SELECT haops.pause()', "SELECT pg_read_binary_file('pg_haops/pgsql_tmp/key')", 'TABLE shop.orders';
-like(($cluster->run('psql', '-Xw', $as_backup, '-c', "BEGIN; PREPARE TRANSACTION 'x'"))[2], qr/prepares no/,
+like(($cluster->run('psql', '-Xw', $as_backup, '-c', "BEGIN; PREPARE TRANSACTION 'x'"))[2], qr/not allowed to prepare/,
 	'nor prepare');
-like(($cluster->run('psql', '-Xw', $as_backup, '-c', $_))[2], qr/creates and alters nothing/, "nor $_")
+like(($cluster->run('psql', '-Xw', $as_backup, '-c', $_))[2], qr/not allowed to create or alter/, "nor $_")
   for 'SELECT lo_create(0)', "ALTER ROLE haops_backup IN DATABASE postgres SET work_mem = '64kB'";
 like(($cluster->run('psql', '-Xw', "$as_backup dbname=template1", '-c', 'SELECT txid_current()'))[2],
-	qr/writes nothing/,
+	qr/not allowed to write/,
 	'nor write in another database');
 like(($cluster->run('psql', '-Xw', $as_backup, '-c', "SELECT pg_logical_emit_message(false, 'a', 'b')"))[2],
-	qr/emits no/, 'nor talk to consumers');
+	qr/not allowed to call pg_logical_emit_message/, 'nor talk to consumers');
 like($cluster->run_ok('psql', '-XAtw', "$as_backup replication=true application_name=n2",
 		'-c', 'SHOW application_name'),
 	qr/^haops_backup$/, "nor stream under a standby's name");
-like(($cluster->run('psql', '-Xw', "$as_backup replication=database", '-c', ''))[2], qr/makes no connections/,
-	'nor set one later');
+like(($cluster->run('psql', '-Xw', "$as_backup replication=database", '-c', ''))[2],
+	qr/not allowed to open logical replication connections/, 'nor set one later');
 like(($cluster->run('psql', '-Xw', $as_backup, '-c',
 	q{SELECT haops_internal.backup_report('{"server": {}, "backups": [{"duration_s": "NaN"}]}')}))[2],
 	qr/check constraint/, 'nor break the views');

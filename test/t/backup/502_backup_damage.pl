@@ -75,7 +75,7 @@ with_flipped("$base/" . $backup->sql("SELECT pg_relation_filepath('far')"), 8180
 with_flipped((glob "$base/pg_wal/" . '?' x 24)[0], 60, "a byte of the backup's own WAL",
 	sub { is($backup->catalog->{backups}[0]{state}, 'damaged', 'the backup is called damaged') });
 with_flipped("$repository/wal/$segment[1]", 3000, 'a byte of WAL', sub {
-	like($backup->ask_at('latest', 'SELECT 1'), qr/$segment[1]" is damaged.*hint: --to (\S+) restores/s,
+	like($backup->ask_at('latest', 'SELECT 1'), qr/$segment[1]" is damaged.*hint: use --to (\S+) to restore/s,
 		'a restore is refused');
 	my ($lsn) = $backup->{said} =~ /--to (\S+)/;
 	is($backup->ask_at($lsn, 'SELECT count(*) FROM t'), 100, 'but for what comes before');
@@ -84,8 +84,8 @@ with_flipped("$repository/wal/$segment[1]", 3000, 'a byte of WAL', sub {
 with_flipped((sort glob "$repository/wal/*.partial")[-1], 3000, 'a byte of the newest WAL');
 
 rename "$repository/wal/$segment[2]", "$dir/away";
-fails(qr/there is a hole from .*$segment[2]" is missing/, 'a segment is missing');
-like($backup->ask_at($late, 'SELECT 1'), qr/there is a hole/, 'a time after it is refused');
+fails(qr/there is a WAL gap from .*$segment[2]" is missing/, 'a segment is missing');
+like($backup->ask_at($late, 'SELECT 1'), qr/there is a WAL gap/, 'a time after it is refused');
 rename "$dir/away", "$repository/wal/$segment[2]";
 my $newest = (sort glob "$repository/wal/*.partial")[-1];
 rename $newest, "$dir/away";
@@ -122,13 +122,13 @@ like($backup->drill('--programs', "$dir/bin")->{reason}, qr/recovery ended at .*
 # ---- Questions, and what was planted for them ----
 
 HaBackup::write_file("$repository/questions/rows.sql", "\\connect postgres\nSELECT count(*) = 501 FROM public.t");
-fails(qr{questions/rows.sql is not true}, 'a wrong answer');
+fails(qr{questions/rows.sql" did not return true}, 'a wrong answer');
 HaBackup::write_file("$repository/questions/rows.sql", "\xEF\xBB\xBFSELECT true;\r\n");
 HaBackup::write_file("$repository/questions/upper.SQL", 'SELECT true WHERE false');
-fails(qr{questions/upper.SQL is not true}, 'no answer, after a file from Windows');
+fails(qr{questions/upper.SQL" did not return true}, 'no answer, after a file from Windows');
 unlink "$repository/questions/upper.SQL";
 HaBackup::write_file("$repository/questions/rows.sql", "SELECT pg_read_file('PG_VERSION') <> ''");
-fails(qr/is not true: see the backup server's log$/, 'a question has no rights of a superuser');
+fails(qr/did not return true; see the backup server's log$/, 'a question has no rights of a superuser');
 my $confined = $backup->drill->{isolation} eq 'namespaces';
 SKIP:
 {
@@ -158,7 +158,7 @@ is($backup->ask_at($early, 'SELECT count(*) FROM t'), 0, 'a write-protected back
 $cluster->run_ok('chmod', '-R', 'u+w', $base);
 HaBackup::write_file("$dir/bin/postgres", "#!/bin/sh\n[ \$1 != -D ] || { rm -r \$2/../pg_serial;"
 	  . " ln -s $repository/base \$2/../pg_serial; }\nexec $bin/postgres \"\$@\"\n");
-like($backup->drill('--programs', "$dir/bin")->{reason}, qr/has left a symbolic link/,
+like($backup->drill('--programs', "$dir/bin")->{reason}, qr/left an unexpected symbolic link/,
 	'no link that it leaves is followed');
 
 # ---- The backup server mends by a new backup ----
@@ -172,7 +172,7 @@ is($backup->ask_at($early, 'SELECT count(*) FROM t'), 0, 'and the time before it
 $backup->sql("CREATE TABLESPACE late LOCATION '$dir/late'");
 my $created = $backup->now;
 $backup->until_good(3);
-like($backup->ask_at($created, 'SELECT 1'), qr/a tablespace in "$dir\/late" is created/,
+like($backup->ask_at($created, 'SELECT 1'), qr/must create a tablespace in "$dir\/late"/,
 	'replay never writes into one that is used');
 is($backup->ask_at('latest', 'SELECT sum(i) FROM far'), 15, 'a new tablespace is followed by a backup');
 $backup->stop;
@@ -180,8 +180,8 @@ $backup->stop;
 $ENV{HAOPS_OWN_INITDB} = 1;
 my $foreign = Small->new(nodes => 1, options => $HaBackup::QUICK);
 my $other = HaBackup->new($foreign);
-like(($foreign->run((bless { %$other, dir => $repository }, 'HaBackup')->command))[2], qr/is of another cluster/,
-	'the repository of another cluster is refused');
+like(($foreign->run((bless { %$other, dir => $repository }, 'HaBackup')->command))[2],
+	qr/belongs to a different cluster/, 'the repository of another cluster is refused');
 $other->start('--drill-every', 'never');
 $cluster->run_ok('cp', '-a', $other->dir . '/base/' . $other->until_good(1)->{backup},
 	"$repository/base/20200101T000000Z");

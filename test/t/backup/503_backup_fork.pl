@@ -35,7 +35,7 @@ my $begun = $backup->fill_segment;
 $backup->fill_segment;
 $backup->until_received;
 $backup->stop;
-like($backup->log, qr/is not the cluster's any more: put aside/, 'WAL is put aside');
+like($backup->log, qr/is no longer part of the cluster's history; moved it/, 'WAL is put aside');
 cmp_ok(scalar(() = glob "$repository/aside/*/*"), '>=', 3, 'and kept');
 is_deeply([ map { $_->{state} } grep { $_->{backup} eq $behind->{backup} } @{ $backup->catalog->{backups} } ],
 	['behind_fork'], 'the later backup does not count');
@@ -53,7 +53,7 @@ $backup->stop;
 is(scalar(() = glob "$repository/aside/*"), 1, 'a damaged history file puts nothing aside');
 
 unlink "$repository/wal/$begun" or die $!;
-like($backup->ask_at('latest', $rows), qr/there is a hole .*$begun" is missing/,
+like($backup->ask_at('latest', $rows), qr/there is a WAL gap .*$begun" is missing/,
 	'without its first segment it is refused');
 my ($lsn) = $backup->{said} =~ /--to (\S+)/;
 is($backup->ask_at($lsn, $rows), 'both', 'what can be restored has no lost row');

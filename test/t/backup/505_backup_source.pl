@@ -17,7 +17,7 @@ $cluster->until_true(sub { $cluster->sql('n2', 'SELECT count(*) FROM pg_stat_pro
 $cluster->replace_program('pg_basebackup');
 $cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data('n1'), '--to', 'n2');
 isnt($backup->until_good(1)->{source}, 'n2', 'another member is copied');
-my ($at) = $backup->log =~ /^(\S+ \S+ UTC) .*the backup from n2 was given up: (?:n2 leads now|.*was promoted)/m;
+my ($at) = $backup->log =~ /^(\S+ \S+ UTC) .*backup from n2 failed, retrying: .*was promoted/m;
 ok($at, 'the log says why');
 my $late_s = $backup->sql("SELECT round(extract(epoch FROM '$at' - max(time)), 3)
 	FROM haops.events WHERE kind = 'open'");

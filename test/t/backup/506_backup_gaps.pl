@@ -45,11 +45,11 @@ for my $forged ([ $missed[0], $missed[0], 'set_byte', $missed[0], ', 9000, 1' ],
 	[ $missed[0], $missed[1], '', $missed[1], '' ])
 {
 	$cluster->sql_or_error('n2', sprintf($take, @$forged));
-	like($cluster->{error}, qr/is not what a leader has sealed/, 'a changed or another segment is refused');
+	like($cluster->{error}, qr/could not verify the signature/, 'a changed or another segment is refused');
 }
 $backup->start;
 $cluster->until_streaming('n2', 'n1');
-like($cluster->log_of('n2'), qr/$missed[1] has come from the backup server/, 'the real one is taken');
+like($cluster->log_of('n2'), qr/received WAL segment $missed[1] from the backup server/, 'the real one is taken');
 $cluster->until_true(sub { $cluster->sql('n2', 'SELECT count(*) FROM t') == 1200 }, 'n2 has all rows');
 is(clones(), 0, 'without a clone');
 
@@ -64,9 +64,10 @@ is($backup->sql("SELECT wal_status FROM pg_replication_slots WHERE slot_name = '
 $backup->start;
 $backup->until_good(2);
 $backup->until_sql('SELECT count(*) = 2 FROM haops.restore_windows', 'there are two windows');
-like($backup->sql('SELECT end_reason FROM haops.restore_windows'), qr/^\nthere is a hole .*before it was received$/,
+like($backup->sql('SELECT end_reason FROM haops.restore_windows'),
+	qr/^\nthere is a WAL gap .*before the backup server received it$/,
 	'the older one says why it ends');
-like($backup->ask_at($in_hole, 'SELECT 1'), qr/there is a hole/, 'a moment in the hole is refused');
+like($backup->ask_at($in_hole, 'SELECT 1'), qr/there is a WAL gap/, 'a moment in the hole is refused');
 is($backup->ask_at('latest', 'SELECT count(*) FROM t'), 1900, 'the present can be restored');
 $cluster->begin_start('n2');
 $cluster->until_true(\&clones, 'a standby that needs the WAL of the hole is cloned', 90);

@@ -22,13 +22,13 @@ $story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_
 $backup->start_writer;
 $backup->start(qw(--full-every 7s --drill-every 7s --keep 7s --max-rate 200));
 $backup->until_sql("SELECT count(*) >= 4 FROM haops.drills WHERE verdict = 'passed'", 'four weeks have passed', 180);
-$cluster->until_logged('backup', qr/has expired/);
+$cluster->until_logged('backup', qr/backup \S+ expired/);
 note($cluster->run_ok('psql', '-X', '-h', $dir, '-p', $cluster->node('n1')->{port}, '-d', 'postgres', '-c',
 	'SELECT drill, backup, target, verdict, copy, verify, recover, ask FROM haops.drills'));
 is($story->sql("SELECT count(*) FILTER (WHERE verdict <> 'passed'), count(DISTINCT target = 'latest')
 	FROM haops.drills"),
 	'0|2', 'all drills pass, to the latest and to a random moment in turns');
-like(($story->until_taken('feishu', qr/was restored/))[0]{text}, qr/was restored up to .* copy .*, recover/,
+like(($story->until_taken('feishu', qr/was restored/))[0]{text}, qr/was restored up to .* \(copy .*, recovery/,
 	'one is told');
 is($story->sql('SELECT count(*) FROM haops.alert_evaluation WHERE NOT known'), 0, 'all rules can be evaluated');
 is($story->sql("SELECT string_agg(rule, ',') FROM haops.alerts"), '', 'and none fires');
@@ -48,7 +48,7 @@ my @folders = map { $_->{backup} } $backup->good;
 rename("$repository/base/$_", "$dir/$_") or die $! for @folders;
 $cluster->pass_time(16);
 $backup->start(qw(--drill-every never --keep 15s));
-ok($cluster->until_logged('backup', qr/nothing expires/), 'nothing expires');
+ok($cluster->until_logged('backup', qr/expiry of backups and WAL is suspended/), 'nothing expires');
 $backup->until_good(1);
 $backup->stop;
 is_deeply([ grep { !-e } @needed ], [], 'their WAL stays');
@@ -80,8 +80,8 @@ my @segments = glob "$repository/wal/" . '?' x 24;
 rename("$repository/base/$oldest->{backup}", "$dir/away") or die $!;
 my $logged = length $backup->log;
 $backup->take;
-$cluster->until_logged('backup', qr/nothing expires/, $logged);
-ok($story->until_taken('feishu', qr/backup $oldest->{backup} can not be restored/), 'that is told');
+$cluster->until_logged('backup', qr/expiry of backups and WAL is suspended/, $logged);
+ok($story->until_taken('feishu', qr/backup $oldest->{backup} cannot be restored/), 'that is told');
 rename("$dir/away/pg_wal", "$dir/left") or die $!;
 rename("$dir/away", "$repository/base/$oldest->{backup}") or die $!;
 ok($story->until_sql("SELECT count(*) FROM haops.backups WHERE state = 'damaged'", 'it is checked'),
@@ -110,9 +110,9 @@ $backup->until_sql("SELECT archive_state = 'differs' FROM haops.backup_server", 
 
 HaBackup::write_file("$repository/questions/no.sql", 'SELECT false');
 $story->sql("SELECT haops.backup_now('drill')");
-ok($story->until_taken('feishu', qr/restore drill of backup \w+ has failed/), 'a drill that failed is told');
+ok($story->until_taken('feishu', qr/restore drill of backup \w+ failed/), 'a drill that failed is told');
 chmod 0500, "$repository/notes";
-ok($story->until_taken('feishu', qr/can not use its repository/), 'a repository in which nothing can be noted');
+ok($story->until_taken('feishu', qr/cannot use its repository/), 'a repository in which nothing can be noted');
 chmod 0700, "$repository/notes";
 $backup->until_sql('SELECT reason IS NULL FROM haops.backup_server', 'it can again');
 my $before = $story->sql('SELECT now()');
@@ -124,6 +124,6 @@ $backup->stop;
 $story->sql("UPDATE haops.alert_rule SET threshold = 2 WHERE name = 'backup_server_silent'");
 ok($story->until_taken('feishu', qr/backup server has not reported/), 'and a backup server that is silent');
 rename $repository, "$dir/unmounted" or die $!;
-like(join('', $cluster->run('timeout', 20, $backup->command)), qr/is empty, and the cluster knows of backups/,
+like(join('', $cluster->run('timeout', 20, $backup->command)), qr/is empty, but the cluster has records of backups/,
 	'a repository that went while it was in use is not begun anew');
 done_testing();

@@ -65,5 +65,5 @@ is($cluster->sql('n1', 'SELECT max(id) FROM t'), $last, 'with the rows');
 is($cluster->sql('n1', "SELECT string_agg(member, ',') FROM haops.cluster"), 'n1', 'and alone');
 $backup->renew_key;
 $backup->{join} = "127.0.0.1:$n1->{port}";
-like(($cluster->run($backup->command))[2], qr/is of another cluster/, 'the old repository is not given to it');
+like(($cluster->run($backup->command))[2], qr/belongs to a different cluster/, 'the old repository is not given to it');
 done_testing();

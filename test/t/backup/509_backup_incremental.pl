@@ -18,7 +18,7 @@ my $full = $backup->until_good(1);
 if ($major < 17)
 {
 	is($backup->take('incremental')->{kind}, 'full', 'a full one is taken');
-	like($backup->log, qr/needs PostgreSQL 17/, 'and the log says why');
+	like($backup->log, qr/require PostgreSQL 17/, 'and the log says why');
 	done_testing();
 	exit;
 }

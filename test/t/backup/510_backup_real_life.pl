@@ -66,7 +66,7 @@ $cluster->run_ok('sed', '-i', "1i data_directory = '$dir/n1'", "$dir/n1/postgres
 symlink '/dev/null', "$dir/n1/linked.conf";
 $backup->start('--drill-every', 'never', '--report-every', '1min');
 $backup->until_good(1);
-is(join('|', $backup->log =~ /n1 says: (.*)/g), 'WARNING:  skipping special file "./linked.conf"',
+is(join('|', $backup->log =~ /message from n1: (.*)/g), 'WARNING:  skipping special file "./linked.conf"',
 	'a file that is left out is named');
 $backup->sql('INSERT INTO t DEFAULT VALUES');
 my $before = $backup->now;
@@ -83,7 +83,7 @@ $backup->until_received;
 my $open = $backup->sql('SELECT pg_walfile_name(pg_current_wal_lsn())');
 HaBackup::flip_byte("$dir/n1/pg_wal/$open", 100);
 kill 'KILL', $backup->processes->{pg_receivewal};
-$cluster->until_logged('backup', qr/has changed since it was first received/);
+$cluster->until_logged('backup', qr/sent different WAL for .* than before/);
 
 my $valid = "SELECT datconnlimit || ' ' || (pg_database_size(oid) > 0) FROM pg_database WHERE datname = 'victim'";
 is($backup->ask_at($before, $valid), '-1 true', 'a time before DROP DATABASE gives the database');
@@ -137,7 +137,7 @@ in('shop', q{CREATE ROLE eve; GRANT ALL ON SCHEMA public TO eve; GRANT ALL ON ke
 HaBackup::write_file($backup->dir . '/questions/q.sql',
 	"\\connect shop\nSELECT count(*)::numeric > 99 FROM public.keyless");
 $backup->until_received;
-like($backup->drill->{reason}, qr/is not true/, "a user's operator gives no answer");
+like($backup->drill->{reason}, qr/did not return true/, "a user's operator gives no answer");
 in('shop', q{SET ROLE eve; CREATE TABLE hers AS SELECT 1 AS i; CREATE FUNCTION fill() RETURNS void LANGUAGE sql AS
 	'INSERT INTO public.keyless SELECT FROM generate_series(1, 100)';
 	CREATE FUNCTION filling(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS
@@ -148,7 +148,8 @@ like($backup->drill->{reason}, qr/read-only transaction/, 'nor does her index fu
 in('shop', q{SET ROLE eve; CREATE OR REPLACE FUNCTION fill() RETURNS void LANGUAGE plpgsql AS
 	'BEGIN RESET transaction_read_only; INSERT INTO public.keyless SELECT FROM generate_series(1, 100); END'});
 $backup->until_received;
-like($backup->drill->{reason}, qr/is not true|cannot be reset/, 'not by leaving the read-only transaction either');
+like($backup->drill->{reason}, qr/did not return true|cannot be reset/,
+	'not by leaving the read-only transaction either');
 in('shop', q{DROP TABLE hers; SET ROLE eve; CREATE FUNCTION sly() RETURNS bool LANGUAGE plpgsql AS
 	'BEGIN ALTER ROLE CURRENT_USER SET timezone = ''UTC+120''; RETURN true; END'});
 HaBackup::write_file($backup->dir . '/questions/q.sql', "\\connect shop\nSELECT public.sly()");
@@ -170,11 +171,11 @@ $backup->sql('CREATE TABLE moved AS SELECT 1');
 my $file = "$dir/n1/" . $backup->sql("SELECT pg_relation_filepath('moved')");
 $cluster->run_ok('sh', '-c', "mv $file $dir/elsewhere && ln -s $dir/elsewhere $file");
 $backup->sql('SELECT haops.backup_now()');
-$cluster->until_logged('backup', qr/has failed: .*would lack data/);
+$cluster->until_logged('backup', qr/backup \S+ failed: .*would be incomplete/);
 pass("a backup fails where a table's file is a link");
 
 $backup->stop;
 rename $backup->dir, "$dir/unmounted" or die $!;
-like(join('', $cluster->run('timeout', 20, $backup->command)), qr/is empty, and the cluster knows of backups/,
+like(join('', $cluster->run('timeout', 20, $backup->command)), qr/is empty, but the cluster has records of backups/,
 	'a mount point without its disk does not become a new repository');
 done_testing();

@@ -39,7 +39,7 @@ $backup->until_received;
 
 my ($status, undef, $said) = $backup->run('restore', '--to', $moment, '--data', "$dir/copy");
 ok($status != 0 && $said =~ /clock was set back/, 'a time that names two places is refused') or diag($said);
-my ($all) = $said =~ /--to (\S+) has all/;
+my ($all) = $said =~ /--to (\S+) to include all/;
 is($backup->ask_at($all // 'none', 'SELECT count(*) FROM t'), 3, 'and the position is named that has all before it');
 like(($backup->run('backups', '--commits', $from, '--until', $moment))[1], qr/ $xid /, 'commits are listed beyond it');
 is($backup->drill->{reason}, undef, 'a canary from the future fails no drill');

@@ -45,7 +45,8 @@ $cluster->run_ok(@pgbackrest, qw(backup --type=full));
 archive_all();
 my $rows = $backup->sql($count);
 
-like($backup->ask_at('latest', $count, @stanza), qr/^refused: .*two histories.*--timeline $tli .*--timeline 9 /s,
+like($backup->ask_at('latest', $count, @stanza),
+	qr/^refused: .*two diverging histories.*--timeline $tli .*--timeline 9 /s,
 	'without the leader, a restore does not guess');
 is($backup->drill->{verdict}, 'not_tried', 'nor does a drill');
 like($backup->ask_at('latest', $count, qw(--timeline 5)), qr/no WAL of timeline 5/, 'a wrong --timeline');
@@ -86,7 +87,8 @@ for my $start (1, 2)
 	local $ENV{PATH} = "$dir/bin:$ENV{PATH}";
 
 	$backup->start;
-	$cluster->until_true(sub { (() = $backup->log =~ /has not helped/g) >= $start }, 'the backup server gives up');
+	$cluster->until_true(sub { (() = $backup->log =~ /did not fix the problem/g) >= $start },
+		'the backup server gives up');
 	is(begun(), 2, "a full backup that has not helped is not repeated (start $start)");
 	$backup->stop;
 }

@@ -86,7 +86,7 @@ pg_haops.on_leader_change = '$hook'
 pg_haops.hook_timeout = 1s
 CONF
 
-until_delivered($cluster, qr/n1 leads and takes writes/);
+until_delivered($cluster, qr/n1 is the leader and accepts writes/);
 pass('the first leader is told of');
 $cluster->sql('n1', 'CREATE EXTENSION pg_haops');
 until_told($cluster, 'promote n1 n1 story 1 an argument no n1');
@@ -116,13 +116,13 @@ is(scalar(grep { $_->{code} == 11232 } $receiver->seen('feishu')), 1, 'it had re
 $cluster->until_true(
 	sub {
 		$cluster->sql('n2',
-			"SELECT count(*) FROM haops.events WHERE message LIKE 'hook promote was ended at its deadline%'");
+			"SELECT count(*) FROM haops.events WHERE message LIKE 'hook promote timed out after % ms%'");
 	},
 	'the hook is ended');
 pass('a hook that hangs is ended at its deadline, which is an event');
 until_told($cluster, 'leader_change n2 n2 story');
 pass('the next hook runs after it');
-until_delivered($cluster, qr/a hook of n2 failed/);
+until_delivered($cluster, qr/a hook failed on n2/);
 pass('people are told of the hook');
 $cluster->until_streaming('n1', 'n2');
 until_delivered($cluster, qr/n1 is back and follows n2/);
@@ -169,7 +169,7 @@ is($cluster->until_writable(30, 'n2'), 'n2', 'on_opening: at its deadline they b
 $cluster->until_true(
 	sub {
 		$cluster->sql('n2',
-			"SELECT count(*) FROM haops.events WHERE message LIKE 'hook opening was ended at its deadline%'");
+			"SELECT count(*) FROM haops.events WHERE message LIKE 'hook opening timed out after % ms%'");
 	},
 	'the hook is ended');
 $cluster->start('n1');

@@ -140,7 +140,7 @@ $story->rule('r', severity => 'critical', repeat_every => '0');
 $story->wrong('r', back => 95);
 $story->until_taken('feishu', qr/back is at 95/);
 is($story->worker('n1', 'alerts'), $alerts, '31 without its tables the worker rests; it resumes by itself');
-for my $trouble ("alerts can't be kept", "alert rules can't be evaluated")
+for my $trouble ('could not store alerts', 'could not evaluate alert rules')
 {
 	my $warnings = () = substr($cluster->log_of('n1'), $from) =~ /$trouble in database/g;
 

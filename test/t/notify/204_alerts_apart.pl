@@ -92,7 +92,7 @@ print $conf 'port = ' . HaOps::free_port() . "\nlisten_addresses = ''\n";
 close $conf;
 my $count = () = $receiver->seen;
 $cluster->run_ok($cluster->inside('n4', 'pg_ctl', '-D', "$dir/copy", '-l', "$dir/copy.log", '-w', 'start'));
-$cluster->until_logged('copy', qr/takes no part and stays fenced/);
+$cluster->until_logged('copy', qr/cannot take part in the cluster, and stays fenced/);
 $cluster->pass_time(15);
 is(scalar(() = $receiver->seen), $count, '32 a copy that nobody adopted tells nobody anything');
 $cluster->run_ok('pg_ctl', '-D', "$dir/copy", '-m', 'immediate', '-w', 'stop');

@@ -39,7 +39,7 @@ like($messages[0]{text}, qr/urgent is at 95/, '36 the most severe stand first');
 like(join("\n", map { $_->{text} } @messages), qr/\b99\d\d more/, '36 and the others are counted');
 unlike($messages[0]{text}, qr/old \d*[02468], news 1/, '36 of each alert the newest state only');
 is($story->sql("SELECT count(*) FROM haops.alert_notification WHERE NOT (state = 'sent'
-	OR state = 'merged' AND (answer IS NULL OR answer LIKE '%were only counted%'))"), '0',
+	OR state = 'merged' AND (answer IS NULL OR answer LIKE '%one message reported a backlog of%'))"), '0',
 	'36 and each is accounted for');
 $story->until_sql("SELECT n_tup_upd >= $count FROM pg_stat_user_tables WHERE relname = 'alert_notification'",
 	'the work is counted for autovacuum');

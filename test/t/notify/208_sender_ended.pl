@@ -61,7 +61,7 @@ for my $signal (qw(KILL STOP SEGV))
 
 is($session->do('SELECT 1'), '1', 'a session goes on');
 is(lasting_processes(), $workers, 'the server has the processes that it had');
-like($cluster->log_of('n1'), qr/pg_haops send was ended by signal 9/, 'the log says what happened');
+like($cluster->log_of('n1'), qr/pg_haops send was terminated by signal 9/, 'the log says what happened');
 $session->close;
 
 # ---- It ends with the server ----

@@ -23,7 +23,7 @@ comes(ops => qr/paused/, 1, 'the pause is told');
 $cluster->kill_postmaster('n1');
 comes(pager => qr/no leader/, 1, 'a leader that has resigned, with no successor');
 $cluster->start('n1');
-comes(pager => qr/n1 leads and takes writes/, 1, 'and that it leads again');
+comes(pager => qr/n1 is the leader and accepts writes/, 1, 'and that it leads again');
 
 for my $round (1, 2)
 {
@@ -32,7 +32,7 @@ for my $round (1, 2)
 	$cluster->freeze('n1');
 	comes(pager => qr/no leader/, $before + 1, "a leader that is silent, time $round of its term");
 	$cluster->thaw('n1');
-	comes(pager => qr/n1 is heard again/, $round, 'and that it is back');
+	comes(pager => qr/leader n1 is reachable again/, $round, 'and that it is back');
 }
 
 $story->sql(q{SELECT haops.silence('1 h', 'work')});

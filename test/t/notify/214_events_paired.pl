@@ -69,7 +69,7 @@ $story->sql("UPDATE haops.alert_rule SET enabled = true, pending_for = '1 h' WHE
 program(qw(sync 2 --at-least 2));
 $cluster->kill_postmaster('n1');
 until_firing('down n1', 'a standby is down');
-$story->until_taken('feishu:pager', qr/n1 is down.*Commits wait now/s);
+$story->until_taken('feishu:pager', qr/n1 is down.*Commits are waiting because/s);
 is($story->sql("SELECT count(*) FROM haops.preview_alert('commits_wait')"), 1, 'a rule sees that, whatever the cause');
 pass('which is critical when commits wait for it');
 $cluster->spawn("stalled$_", qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node($story->leader)->{port},
@@ -84,7 +84,8 @@ program(qw(sync 0));
 program(qw(leave --member n1));
 $story->until_taken("feishu:$_", qr/n1 was removed/) for qw(pager late);
 until_firing('(not-ready n\\d)?', 'its removal ends that');
-unlike(titles('late'), qr/paused|took over|leads/, 'a new channel has heard nothing that was over');
+unlike(titles('late'), qr/paused|took over|is the leader|is reachable again/,
+	'a new channel has heard nothing that was over');
 unlike(titles('terse'), qr/is back|on again|removed/, 'and one with resolved = off no end');
 
 # ---- A fallback and the alerts of rules ----
@@ -117,7 +118,7 @@ $cluster->kill_postmaster('n1');
 until_firing('failover n1', 'a leader fails with WAL of its own');
 $cluster->start('n1');
 until_firing('', 'and its return is told after the rewind');
-ok($story->until_taken('feishu:ops', qr/a failover discarded 1 commit of n1/),
+ok($story->until_taken('feishu:ops', qr/a failover discarded 1 commit on n1/),
 	'with what that has cost');
 program(qw(status --wait 60));
 $leader = $story->leader;
@@ -154,7 +155,7 @@ my $told = $receiver->taken('feishu:ops', qr/no leader/);
 my @frozen = map { $cluster->ha_worker($_) } $leader, $other;
 my $logged = length $cluster->log_of($away);
 kill 'STOP', @frozen;
-$cluster->until_logged($away, qr/has not been heard/, $logged);
+$cluster->until_logged($away, qr/no heartbeat from the leader/, $logged);
 $cluster->kill_postmaster($away);
 kill 'CONT', @frozen;
 $leader = $cluster->until_writable(undef, $leader, $other);

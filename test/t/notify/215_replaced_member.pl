@@ -18,7 +18,7 @@ $story->until_taken('feishu', qr/n3 is down/);
 like(program(qw(leave --member n3)), qr/key/, 'the change of the key waits for no delay');
 
 $cluster->start('n3');
-$cluster->until_logged('n3', qr/may have been removed while it was away/);
+$cluster->until_logged('n3', qr/may have been removed while it was down/);
 $cluster->pass_time(15);
 is(scalar($receiver->taken('feishu', qr/no leader/)), 0, 'who was removed reports no outage');
 $cluster->stop('n3');

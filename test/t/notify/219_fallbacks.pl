@@ -54,7 +54,9 @@ is(kinds_for('web'), '', 'and gets none as a fallback');
 my $cluster = $story->cluster;
 like(join('', $cluster->run(qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
 	"UPDATE haops.alert_rule SET summary = '{thing} {thign}', inhibited_by = '{dsik}' WHERE name = 'odd'")),
-	qr/^(?!.*\{thing).*\{thign\} is no label.*"dsik", which is no rule/s, 'what is misspelled in a rule is named');
+	qr/^(?!.*\{thing).*\{thign\} is not a label.*"dsik", but no rule has that name/s,
+	'what is misspelled in a rule is named');
 $story->drop_channel($_) for qw(web other);
-$story->until_sql("SELECT bool_and(note ~ 'nobody is told') FROM haops.alerts", 'without a channel the alerts say so');
+$story->until_sql("SELECT bool_and(note ~ 'has no usable channel') FROM haops.alerts",
+	'without a channel the alerts say so');
 done_testing();

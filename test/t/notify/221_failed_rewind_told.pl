@@ -18,5 +18,5 @@ $cluster->stop('n1');
 $cluster->start($_) for qw(n2 n3);
 $cluster->until_writable(undef, qw(n2 n3));
 $cluster->begin_start('n1');
-ok($story->until_taken('feishu:ops', qr/n1 can't follow, and needs a new copy/), 'it is told');
+ok($story->until_taken('feishu:ops', qr/n1 cannot follow the leader and must be cloned again/), 'it is told');
 done_testing();

@@ -24,13 +24,13 @@ $story->until_taken('feishu:ops', qr/took over/);
 program(qw(sync 1 --at-least 0));
 $cluster->start('n1');
 my ($card) = $story->until_taken('feishu:ops', qr/a failover discarded/);
-like($card->{text}, qr/critical.*discarded 1 commit of n1/i,
+like($card->{text}, qr/critical.*discarded 1 commit on n1/i,
 	"the client's commit is told, though it is synchronous now");
-ok($card->{text} =~ m{kept in (/\S+)} && -d $1, 'with the path of its WAL') or diag $card->{text};
+ok($card->{text} =~ m{saved in (/\S+)} && -d $1, 'with the path of its WAL') or diag $card->{text};
 
 my $file = $cluster->dir . '/last.json';
 program(qw(status --wait 60));
-like(program(qw(report --format markdown)), qr/warning.* member n1 \(discarded.*kept in \S*lost/,
+like(program(qw(report --format markdown)), qr/warning.* member n1 \(discarded.*saved in \S*lost/,
 	'a finding of the report');
 
 # A disk that has lost as much in a day as it has left.

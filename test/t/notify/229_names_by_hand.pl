@@ -16,12 +16,14 @@ $story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_
 	WHERE name = 'commits_wait'");
 for my $names ('old_dr', 'FIRST 2 (n2, old_dr)')
 {
-	my $before = $story->receiver->taken('feishu:ops', qr/resolved: no writes/);
+	my $before = $story->receiver->taken('feishu:ops', qr/resolved: writes are blocked/);
 
 	edit("\$a synchronous_standby_names = '$names'");
-	ok($story->until_taken('feishu:ops', qr/critical: no writes.*set by hand/s, $before + 1), "it is told: $names");
+	ok($story->until_taken('feishu:ops', qr/critical: writes are blocked.*set manually/s, $before + 1),
+		"it is told: $names");
 	edit('/old_dr/d');
-	ok($story->until_taken('feishu:ops', qr/resolved: no writes/, $before + 1), 'and ends when that is taken back');
+	ok($story->until_taken('feishu:ops', qr/resolved: writes are blocked/, $before + 1),
+		'and ends when that is taken back');
 }
 
 edit("\$a synchronous_standby_names = 'n2'");

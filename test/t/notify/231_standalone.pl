@@ -77,7 +77,7 @@ $cluster->stop('n1');
 ok(until_card(qr/has lost its upstream/), 'a standby reports its upstream');
 until_page('n2', 'no_upstream following gone');
 $cluster->start('n1');
-ok(until_card(qr/receives WAL again/), 'and its return');
+ok(until_card(qr/(?<!The standby )receives WAL again/), 'and its return');
 
 $cluster->stop('n1');
 until_card(qr/has lost its upstream/, 2);

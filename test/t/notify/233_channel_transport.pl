@@ -65,5 +65,5 @@ subtest 'mail' => sub {
 };
 
 rename("$story->{channels}/mail.conf", "$story->{channels}/mail.CONF") or BAIL_OUT("rename: $!");
-like(channel('list'), qr/^3 .*unusable +rename mail.CONF/s, 'a file in upper case is not skipped silently');
+like(channel('list'), qr/^3 .*unusable +rename file "mail.CONF"/s, 'a file in upper case is not skipped silently');
 done_testing();

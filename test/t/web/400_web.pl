@@ -84,7 +84,7 @@ my $process = $cluster->web_process($leader);
 unlike(page("/proc/$process/maps"), qr/ rw-s /, 'it can write no shared memory');
 ok(!eval { open(my $board, '+<', "/proc/$process/fd/0") or die; syswrite($board, 'x') or die }, 'nor its board');
 kill 'KILL', $process;
-$cluster->until_logged($leader, qr/pg_haops serve was ended by signal 9/);
+$cluster->until_logged($leader, qr/pg_haops serve was terminated by signal 9/);
 $cluster->until_code($leader, '/primary', 200);
 is($cluster->postmaster($leader), $postmaster, 'it is started again, and the server goes on');
 
@@ -105,7 +105,8 @@ $cluster->{without} = 'n4';
 $cluster->join_node('n4');
 is($cluster->sql('n4', 'SHOW pg_haops.web_address'), '', 'a join without --web');
 $cluster->set('n4', "pg_haops.web_address = '" . $cluster->web($new) . "'");
-ok($cluster->until_logged('n4', qr/can't be opened: Address already in use/), 'a port that is taken is named');
+ok($cluster->until_logged('n4', qr/could not listen on port \d+ of \S+: Address already in use/),
+	'a port that is taken is named');
 $cluster->set('n4', "pg_haops.web_address = '" . $cluster->web('n4') . "'");
 ok($cluster->until_code('n4', '/replica', 200), 'a reload is enough');
 

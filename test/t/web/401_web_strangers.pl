@@ -105,7 +105,7 @@ sub served_by
 
 put("$dir/web.$_", 'nonsense') for qw(crt key);
 $cluster->set($name, "pg_haops.web_cert_file = '$dir/web.crt'\npg_haops.web_key_file = '$dir/web.key'");
-ok($cluster->until_logged($name, qr/the certificate and its key are not PEM/), 'a bad certificate is named');
+ok($cluster->until_logged($name, qr/the certificate and key are not in PEM format/), 'a bad certificate is named');
 certify('first');
 ok($cluster->until_true(sub { served_by() eq 'first' }, 'TLS'), 'TLS');
 my $silent = IO::Socket::INET->new($cluster->web($name));

@@ -51,7 +51,7 @@ if ($pictures)
 	$cluster->spawn('pgbench', qw(pgbench -N -c 8 -R 120 -T 600), @at);
 	$cluster->pass_time(40) for 1 .. 2;
 }
-look('n2', 'well', 'All is well.*n1 or n3 would take over and lose nothing.*Transactions.*Switchover from n1 to n2');
+look('n2', 'well', 'All is well.*n1 or n3 would take over without data loss.*Transactions.*Switchover from n1 to n2');
 look('n3', 'on a phone, in Chinese', 'n2.*n1.*n3', '?lang=zh&theme=dark', 390);
 
 my @session = map { $cluster->session('n2') } 1 .. 3;
@@ -98,9 +98,9 @@ flock($held, 2);
 $cluster->power_off('n2');
 my $next = $cluster->until_true(sub { (grep { $cluster->sql($_, 'SELECT pg_is_in_recovery()') eq 'f' } qw(n1 n3))[0] },
 	'a promotion');
-look($next, 'failover', '(Failover under way.*n2 no longer leads|No leader).*taking over');
+look($next, 'failover', '(Failover in progress.*n2 is no longer the leader|No leader).*taking over');
 close $held;
-my $gone = "Running without n2.*writes would stop.*$next took over from n2, which fell silent";
+my $gone = "Running without n2.*writes would stop.*$next took over from n2, which stopped responding";
 look($next, 'gone', $gone, '?theme=dark') if $pictures;
 
 my $blocker = qr/nightly-export.*public\.orders.*n2 . pid \d+.*count\(\*\) FROM orders.*migration.*ALTER TABLE/s;
