@@ -32,7 +32,7 @@ kill 'STOP', $postmaster;
 my $next = $cluster->until_writable(20, others($first));
 isnt($next, $first, 'S3: the postmaster is stopped: another node takes writes');
 like($cluster->sql($next, "SELECT string_agg(message, ' ') FROM haops.events WHERE kind = 'server'"),
-	qr/the postmaster is stopped/, 'S3: the events say why, on all nodes');
+	qr/the postmaster is suspended/, 'S3: the events say why, on all nodes');
 kill 'CONT', $postmaster;
 $cluster->until_streaming($first, $next);
 is($cluster->sql($first, 'SELECT pg_is_in_recovery()'), 't', 'S3: it comes back as a standby');

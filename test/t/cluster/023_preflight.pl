@@ -131,7 +131,7 @@ $cluster->start($second);
 	my @psql = ('psql', '-XAtq', '-h', $dir, '-p', $port, '-d', 'postgres', '-c');
 	is($cluster->run_ok(@psql, 'SELECT pg_is_in_recovery()'), "t\n", 'R2: a copy starts as a standby');
 	is($cluster->run_ok(@psql, 'SELECT open, leader FROM haops.fence'), "f|\n", 'R2: fenced, and takes no part');
-	like(log_of('copy'), qr/takes no part and stays fenced/, 'R2: and says so');
+	like(log_of('copy'), qr/cannot take part in the cluster, and stays fenced/, 'R2: and says so');
 	$cluster->run_ok('pg_ctl', '-D', "$dir/copy", '-m', 'immediate', '-w', 'stop');
 
 	# Without any state (R4).

@@ -112,7 +112,7 @@ $net->heal($leader);
 is_served('lease regained', $leader);
 
 for my $case ([ '10.0.0.256', 'eth0', qr/not an IPv4/ ], [ $vip, "eth0\nALL", qr/not an interface/ ],
-	[ $vip, 'eth9', qr/could not read interface/ ], [ HaNet::ip(1), 'eth0', qr/already configured/ ])
+	[ $vip, 'eth9', qr/could not read interface/ ], [ HaNet::ip(1), 'eth0', qr/is already on eth0/ ])
 {
 	like(($cluster->run($net->inside('n1'), $script, 'down', @$case[ 0, 1 ]))[2], $case->[2], "refused: $case->[2]");
 }

@@ -61,7 +61,8 @@ $cluster->until_streaming($target, $leader);
 	my $client = $cluster->client($leader, 'INSERT INTO t VALUES (1) RETURNING i');
 	$job->{run}->finish;
 	is(code($job), 1, 'S53: a target that does not get the WAL: no switchover');
-	like($job->{err}, qr/error: $leader goes on leading: nobody took over in time\n/, 'S53: the operator is told');
+	like($job->{err}, qr/error: $leader is still the leader, because no member took over in time\n/,
+		'S53: the operator is told');
 	$client->{run}->finish;
 	is($client->{out}, "1\n", 'S53: a commit that waited meanwhile is acknowledged');
 	is(role_of($leader) . ' ' . term($leader), "leader $term", 'S53: the same leader in the same term');
@@ -76,19 +77,20 @@ $cluster->until_streaming($target, $leader);
 			$job->{run}->finish;
 			return !defined $answer;
 		}, 'a second operator came in time');
-	like($cluster->{error}, qr/^ERROR:  the cluster refused: another change, or a switchover, is under way$/m,
+	my $busy = 'another change or a switchover is in progress, or the leader has no lease';
+	like($cluster->{error}, qr/^ERROR:  the cluster refused the request: $busy$/m,
 		'S56: a second operator is refused, and told');
-	like($cluster->{error}, qr/^HINT:  Try again when it has ended/m, 'S56: and what to do');
+	like($cluster->{error}, qr/^HINT:  Try again when that operation has finished/m, 'S56: and what to do');
 	$cluster->until_true(
 		sub {
 			$job = hand_over($leader, $target);
 			$second = switchover($leader, $target);
 			$_->{run}->finish for $job, $second;
-			return $second->{err} =~ /under way/;
+			return $second->{err} =~ /is in progress/;
 		}, 'a second operator came in time with the program');
 	is(code($second), 1, 'S56: the program refuses, too');
-	like($second->{err}, qr/error: a switchover from $leader to $target is under way\n/, 'S56: and says why');
-	like($second->{err}, qr/hint: pg_haops status [^\n]+ try again/, 'S56: and what to do');
+	like($second->{err}, qr/error: a switchover from $leader to $target is in progress\n/, 'S56: and says why');
+	like($second->{err}, qr/hint: run pg_haops status [^\n]+ try again/, 'S56: and what to do');
 	is(role_of($leader) . ' ' . term($leader), "leader $term", 'S56: and has changed nothing');
 	kill 'CONT', $sender;
 }

@@ -66,7 +66,7 @@ $disk->set($leader, 'w');
 $client = $cluster->client($leader, 'INSERT INTO t VALUES (2) RETURNING i');
 is($cluster->until_writable(20, $standby), $standby, 'S7: the disk of the leader hangs: another one takes writes');
 like($cluster->sql($standby, "SELECT string_agg(message, ' ') FROM haops.events WHERE kind = 'server'"),
-	qr/the write-ahead log can't be written/, 'S7: the events say why, on all nodes');
+	qr/WAL cannot be written/, 'S7: the events say why, on all nodes');
 is($cluster->postmaster($leader), $postmaster, 'S7: the old leader still lives');
 $disk->set($leader, '-');
 $cluster->until_streaming($leader, $standby);
@@ -80,7 +80,7 @@ $cluster->until_true(sub { $cluster->sql($leader, "SELECT count(*) FROM t WHERE 
 {
 	# Not by SQL: even a login may have to write WAL.
 	my $events = sub { $cluster->run_ok(qw(pg_haops events --since 1h --data), $cluster->data($standby)) };
-	my $trouble = sub { scalar(() = $events->() =~ /can't be written/g) };
+	my $trouble = sub { scalar(() = $events->() =~ /cannot be written/g) };
 	my $before = $trouble->();
 
 	$cluster->sql($standby, 'SELECT haops.set_sync(0, 0)');	# or nobody could lead without it

@@ -39,7 +39,7 @@ for my $turn ([qw(n2 n1)], [qw(n1 n2)])
 $cluster->until_ready('n2');
 $disk->set('n2', 'f');
 my $client = $cluster->client('n2', 'INSERT INTO t VALUES (2) RETURNING i');
-ok($cluster->until_logged('n2', qr/stays because every member was stuck/),
+ok($cluster->until_logged('n2', qr/does not resign, because every member was stuck/),
 	'the third stall is reported');
 $disk->set('n2', '-');
 $client->{run}->finish;

@@ -23,7 +23,8 @@ $cluster->start($leader);
 my $new = $cluster->until_writable;
 $cluster->until_streaming($_, $new) for $cluster->others($new);
 pass('a failover, and the old leader follows');
-like($cluster->log_of($leader), qr/recovery_target_time is "" instead of "2020/, 'its log says what has no effect');
+like($cluster->log_of($leader), qr/recovery_target_time is set to "" instead of "2020/,
+	'its log says what has no effect');
 
 # Without the library the target counts: it is the first commit after the point where recovery is consistent.
 for my $statement ('CHECKPOINT', "SELECT pg_logical_emit_message(true, '', '')")

@@ -53,7 +53,8 @@ subtest 'the standby, the leader, the witness' => sub
 	commit('n1', 'off');
 	$cluster->stop('n1');
 	stop_witness();
-	like(start_the_others(), qr/--force\s+on\s+n2\s+loses\s+at\s+least/, 'the witness remembers the last commit');
+	like(start_the_others(), qr/--force\s+on\s+n2,\s+which\s+loses\s+at\s+least/,
+		'the witness remembers the last commit');
 	leader_returns();
 };
 

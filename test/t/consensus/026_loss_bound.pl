@@ -51,7 +51,8 @@ $cluster->start_witness('w1');
 $cluster->start('n1');
 $cluster->until_logged('n1', qr/no automatic failover/);
 is($cluster->leader, '', 'after a power failure the stale standby is not elected');
-like(status_text('n1'), qr/--force\s+on\s+n1\s+loses\s+at\s+least\s+\d{3}\s+kB/, 'status says what force would lose');
+like(status_text('n1'), qr/--force\s+on\s+n1,\s+which\s+loses\s+at\s+least\s+\d{3}\s+kB/,
+	'status says what force would lose');
 $cluster->start('n2');
 is($cluster->until_writable, 'n2', 'the old leader leads again');
 is(rows('n2'), 10003, 'with every row');

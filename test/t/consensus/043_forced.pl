@@ -18,7 +18,8 @@ $cluster->until_true(sub { ($cluster->sql_or_error($survivor, 'SELECT i FROM t')
 	'the row is everywhere');
 my ($status, $out, $err) = run(@force, '--yes-i-accept-loss', 'story');
 is($status, 1, 'with a leader nothing can be forced');
-like($err, qr/error: n1 is the leader: nothing has to be forced\n.*hint: .*pg_haops switchover/, 'and it is said why');
+like($err, qr/error: n1 is the leader: a forced failover is not needed\n.*hint: .*pg_haops switchover/,
+	'and it is said why');
 
 # A longer election timeout than the survivor's own settings say, without a moment in which commits are refused.
 $cluster->sql('n1', 'CREATE EXTENSION pg_haops');
@@ -42,8 +43,8 @@ $cluster->stop($survivor);
 $cluster->start($survivor);
 ($status, $out, $err) = run(@force, '--yes-i-accept-loss', 'story');
 is($status, 1, 'R42: not while it waits for a leader');
-like($err, qr/error: the member refuses: it heard a leader or was started less than an election timeout ago\n/,
-	'R42: why');
+my $too_early = 'it received a heartbeat or was started less than an election timeout ago';
+like($err, qr/error: the member refused the failover: $too_early\n/, 'R42: why');
 like($err, qr/hint: wait for the election timeout \((?:[1-9]|1[0-2]) s\) and try again\n/, 'R42: and what to do');
 
 # Longer than any election timeout and any campaign.
@@ -55,23 +56,24 @@ is($cluster->sql($survivor, 'SELECT count(*) FROM t'), '1', 'S21: that can be re
 is($cluster->sql_or_error($survivor, 'INSERT INTO t VALUES (3)'), undef, 'S21: and takes no writes');
 ($status, $out) = run('pg_haops', 'status', '--data', $cluster->data($survivor));
 is($status, 3, 'S21: status says that this is not well');
-like($out, qr/NO LEADER takes writes/, 'S21: and what it is');
+like($out, qr/NO LEADER accepts writes/, 'S21: and what it is');
 
 ($status, $out, $err) = run(@force, '--yes-i-accept-loss', 'another');
 is($status, 1, 'R42: the wrong name');
-like($err, qr/that is not the name of this cluster: nothing was changed/, 'R42: and it is said');
+like($err, qr/the confirmation does not match the name of this cluster: nothing was changed/, 'R42: and it is said');
 like($out, qr/This member, n3, holds WAL up to \S+ of term \d+\.\n/, 'R42: what it holds');
 like($out,
-	qr/^  n1 .*\n  n2 .*\nCommits waited for no standby: what this one has not received may have been acknowledged/m,
+	qr/^  n1 .*\n  n2 .*\nCommits did not wait for a standby: this member may lack commits that were acknowledged/m,
 	'R42: what may be lost');
 ($status, $out, $err) = run(@force);
 is($status, 1, 'R42: nobody to be asked');
-like($err, qr/hint: give --yes-i-accept-loss with the cluster's name/, 'R42: what to do');
+like($err, qr/hint: specify --yes-i-accept-loss with the cluster's name/, 'R42: what to do');
 isnt(role_of($survivor), 'leader', 'R42: nothing has changed');
 
 ($status, $out, $err) = run(@force, '--yes-i-accept-loss', 'story');
 is($status, 0, 'R42: forced') or diag "$out$err" . $cluster->logs;
-like($out, qr/^n3 leads, in term \d+\nUntil the other members have rejoined, do not start them while this one is down/m,
+like($out,
+	qr/^n3 leads, in term \d+\nUntil the other members have rejoined, do not start them while this member is down/m,
 	'R42: it leads, and what not to do now');
 is($cluster->until_writable(10, $survivor), $survivor, 'R42: and takes writes');
 $cluster->sql($survivor, 'INSERT INTO t VALUES (4)');

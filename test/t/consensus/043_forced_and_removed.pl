@@ -16,7 +16,8 @@ $cluster->until_true(
 	sub { ($cluster->run('pg_haops', 'failover', '--force', '--yes-i-accept-loss', 'story', @there))[0] == 0 },
 	'forced');
 $cluster->until_writable(undef, $survivor);
-like($cluster->run_ok('pg_haops', 'leave', '--member', $_, @there), qr/the key stays/, "$_ is removed")
+like($cluster->run_ok('pg_haops', 'leave', '--member', $_, @there), qr/the cluster key was not changed/,
+	"$_ is removed")
   for $old, $other;
 $cluster->join_node($_, $survivor) for qw(n4 n5);    # they must not get the ids of the removed ones
 $cluster->begin_start($_) for $old, $other;

@@ -19,7 +19,8 @@ $cluster->until_true(sub { $cluster->sql_or_error('n3', 'TABLE t') }, 'n3 has th
 $cluster->power_off($_) for qw(n2 n1);
 $cluster->start('n4');
 $cluster->pass_time(3);
-like((force('n4'))[2], qr/n3 holds more WAL than this member\n.*run this command there/, 'the other one is named');
+like((force('n4'))[2], qr/n3 holds more WAL than this member\n.*run this command on that member/,
+	'the other one is named');
 $cluster->until_true(sub { (force('n3'))[0] == 0 }, 'which can be forced');
 is($cluster->sql('n3', 'TABLE t'), 1, 'with the row');
 

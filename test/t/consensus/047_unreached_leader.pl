@@ -24,7 +24,7 @@ my $cluster = Apart->new(nodes => 2, witnesses => 1, sync => 1,
 
 $cluster->sql('n1', $_) for 'CREATE EXTENSION pg_haops', 'SELECT haops.set_sync(1, 1)', 'CREATE TABLE t AS SELECT 1';
 address('del', 'n1');
-my $told = qr/^n1 leads, and can't be reached at 10\.9\.0\.1.*\n.*\n  -> or stop its server/m;
+my $told = qr/^the leader n1 cannot be reached at 10\.9\.0\.1.*\n.*\n  -> or stop that server/m;
 my $status = sub { return ($cluster->run('pg_haops', 'status', '--data', $cluster->data('n2')))[1] };
 ok($cluster->until_true(sub { $status->() =~ $told }, 'status tells'), 'status does not call it lost');
 $cluster->stop('n1');

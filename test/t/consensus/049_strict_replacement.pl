@@ -18,9 +18,10 @@ $cluster->until_true(sub { $cluster->sql($left, "SELECT count(*) FROM pg_replica
 	'the slot is copied');
 $cluster->power_off($lost);
 $cluster->until_true(sub { program('status') =~ /waits for synchronous standbys/ }, 'status says what it waits for');
-like(program(@$_), qr/join a standby.*set_sync\(1, 0\)/, "$_->[0] names the ways out")
+like(program(@$_), qr/add a standby.*set_sync\(1, 0\)/, "$_->[0] names the ways out")
   for ['status'], ['doctor'], [qw(failover --force --yes-i-accept-loss story)];
-like(program('leave', '--member', $lost, '--timeout', 5), qr/the leader refuses/, 'the only standby can not leave');
+like(program('leave', '--member', $lost, '--timeout', 5), qr/the leader refused the request/,
+	'the only standby can not leave');
 
 # S50: a clone finds the users' slots only in WAL behind the checkpoint that it begins with.
 $cluster->sql($left, 'CHECKPOINT');
@@ -31,7 +32,7 @@ ok($cluster->until_true(sub { ($cluster->run(@dump))[1] =~ /NOOP/ }, 'the slots 
 
 $cluster->join_node('n3', $left);
 is($cluster->until_writable(undef, $left), $left, 'with a new node it takes writes');
-like(program('leave', '--member', $lost), qr/no member of the cluster any more/, 'and the lost one is removed');
+like(program('leave', '--member', $lost), qr/no longer a member of the cluster/, 'and the lost one is removed');
 is($cluster->sql('n3', 'SELECT count(*) FROM t'), '1', 'nothing is missing');
 
 $cluster->power_off('n3');
@@ -46,7 +47,7 @@ $cluster->start('n3');
 $cluster->until_true(sub { $cluster->sql('n3', 'SELECT pg_is_in_recovery()') eq 'f' }, 'n3 is promoted');
 $cluster->replace_program('pg_rewind', 'echo "pg_rewind: error: could not read WAL record at 0/0"; exit 1');
 $cluster->begin_start($left);
-$cluster->until_logged($left, qr/needs a clone: stop it/);
+$cluster->until_logged($left, qr/needs a clone: stop the server/);
 $cluster->power_off('n3');
 ok($cluster->until_true(sub { ($cluster->sql_or_error($left, 'SELECT pg_is_in_recovery()') // '') eq 'f' }, 'it leads'),
 	'it is elected all the same');

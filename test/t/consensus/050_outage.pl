@@ -117,7 +117,7 @@ $cluster->freeze($second);
 $cluster->until_true(sub { $cluster->sql($first, 'SELECT open FROM haops.fence') eq 'f' }, 'the lease is out');
 is($cluster->sql_or_error($first, 'INSERT INTO t VALUES (666)'), undef, 'S24: a new session is refused');
 like($cluster->{error}, qr/^ERROR:  the transaction is refused: this server does not hold the lease of the leader
-DETAIL:  This server leads term \d+, but no majority of the members answers it.
+DETAIL:  This server is the leader of term \d+, but cannot reach a majority of the voters.
 HINT:  Nothing was committed on this server. Send the transaction again to the leader.$/m, 'S24: with one clear error');
 say_in($session, "COMMIT;\n");
 like($session->{err}, qr/does not hold the lease of the leader/, 'S24: a transaction that was open is refused');

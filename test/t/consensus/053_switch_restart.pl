@@ -31,7 +31,7 @@ $cluster->pass_time(1);    # The next heartbeats tell the standby that it has ca
 my $session = $cluster->session('n1');
 $net->cut_off($_) for qw(n1 w1);
 $session->do('INSERT INTO t VALUES (1)');
-$cluster->until_logged('n2', qr/has not been heard for one election timeout/);
+$cluster->until_logged('n2', qr/no heartbeat from the leader \S+ for one election timeout/);
 $cluster->until_true(sub { !reaches_witness() }, 'its connections to the witness have ended');
 $net->heal('w1');
 $cluster->until_true(\&reaches_witness, 'the standby reaches the witness');

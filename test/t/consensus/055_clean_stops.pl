@@ -26,7 +26,8 @@ $cluster->power_off('n2');    # After a clean stop the others would wait for it 
 
 $cluster->start('n1');
 $cluster->until_writable(40, 'n1');
-unlike($cluster->log_of('n1'), qr/against the election/, 'a node that has not seen the last timeline leads at once');
+unlike($cluster->log_of('n1'), qr/does not match the election/,
+	'a node that has not seen the last timeline leads at once');
 cmp_ok(timeline('n1'), '>', $unseen, 'with a higher number');
 
 # Its control file does not know the new timeline yet when it is killed.

@@ -25,7 +25,7 @@ $cluster->sql($leader, 'INSERT INTO t TABLE t');
 my $from = length $cluster->log_of($standby);
 kill 'STOP', $cluster->postmaster($leader);    # no WAL sender starts
 $cluster->start($standby);
-$cluster->until_logged($standby, qr/"$leader" leads/, $from);
+$cluster->until_logged($standby, qr/"$leader" is the leader in term/, $from);
 $cluster->power_off($leader);
 $cluster->pass_time(0.3);
 $cluster->begin_start($leader);

@@ -45,7 +45,7 @@ sub lose
 
 $cluster->sql('n1', $_) for 'CREATE EXTENSION pg_haops', "SELECT haops.set_priority('n3', 0)", 'CREATE TABLE t (i int)';
 edit($_, '$a wrk_mem = 1') for qw(n2 n3);
-$cluster->until_logged($_, qr/files have errors/) for qw(n2 n3);
+$cluster->until_logged($_, qr/not fit to restart or to take over/) for qw(n2 n3);
 is(lose('n1', 'n2'), 'n2', 'a leader with priority 0 hands over, although both have a misspelled setting');
 
 my $report = begin_report('n1');
@@ -59,7 +59,7 @@ for my $name ($cluster->names)
 $cluster->until_true(sub { $cluster->member('n2')->{sync} eq 'async' }, 'commits wait for nobody');
 my $from = length $cluster->log_of('n2');
 edit('n2', '$a wrk_mem = 1');
-$cluster->until_logged('n2', qr/files have errors/, $from);
+$cluster->until_logged('n2', qr/not fit to restart or to take over/, $from);
 $cluster->pass_time(1);
 is($cluster->until_writable(10), 'n1', 'a standby with a misspelled setting covers the lag limit');
 edit('n2', '/^wrk_mem/d');

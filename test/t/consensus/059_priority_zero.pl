@@ -24,7 +24,7 @@ kill 'KILL', $cluster->pids($old);
 is($cluster->until_writable(30, $heir), $heir, 'the member that may lead leads');
 is($cluster->sql($heir, 'SELECT count(*) FROM t'), '1000', 'with the rows that only the other one had');
 $cluster->until_streaming($reports, $heir);
-unlike($cluster->log_of($reports), qr/takes writes/, 'the one with priority 0 took no writes');
+unlike($cluster->log_of($reports), qr/accepts writes/, 'the one with priority 0 took no writes');
 
 undef $cluster;
 done_testing();

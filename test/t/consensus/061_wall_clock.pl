@@ -80,7 +80,8 @@ for my $jump ([ $leader, 3 ], [ $leader, -3 ], [ $first, 3 ], [ $first, -3 ], [ 
 }
 is($cluster->status($leader)->{term}, $term, 'S39: still the same term');
 is($cluster->sql($leader, 'SELECT refused FROM haops.fence'), $refused, 'S39: not one commit was refused');
-unlike(substr($cluster->log_of($_), $from->{$_}), qr/the lease has expired|has not been heard|no leader is heard/,
+unlike(substr($cluster->log_of($_), $from->{$_}),
+	qr/the lease has expired|has not answered for|no heartbeat from the leader/,
 	"S39: $_ has not missed the leader, nor its lease") for $cluster->names;
 
 # A clock that goes back does not make the lease longer.

@@ -42,7 +42,7 @@ my ($ahead, $behind) = $cluster->others($leader);
 $cluster->sql($ahead, 'SELECT pg_wal_replay_pause()');
 lose_leader($ahead, $behind);
 is($cluster->until_writable(20, $ahead), $ahead, 'the pause of the replay ends, and the member leads');
-like($cluster->sql($ahead, "SELECT string_agg(message, ' ') FROM haops.events"), qr/resumed paused replay/,
+like($cluster->sql($ahead, "SELECT string_agg(message, ' ') FROM haops.events"), qr/resumed the paused WAL replay/,
 	'which an event tells');
 
 ($ahead, $behind) = all_back($ahead);
@@ -57,7 +57,8 @@ $cluster->sql_or_error($ahead, 'SELECT pg_reload_conf()');    # it may leave for
 my @standbys = all_back($behind);
 $cluster->sql($leader, "SELECT haops.set_priority('$_', 0)") for @standbys;
 $cluster->kill_postmaster($leader);
-my $told = qr/^(\w+) takes no writes: its priority is 0, and nobody else .*\n  -> .*set_priority\('\w+', 100\) there$/m;
+my $remedy = qr/  -> .*set_priority\('\w+', 100\) on it/;
+my $told = qr/^(\w+) does not accept writes: its priority is 0, and no other member .*\n$remedy$/m;
 my $last = $cluster->until_true(
 	sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data($standbys[0])))[1] =~ $told ? $1 : '' },
 	'status names the cause and the command');

@@ -35,7 +35,8 @@ $cluster->sql($leader, 'INSERT INTO t VALUES (1)');
 my ($status, $out, $err) = $cluster->run($cluster->inside($apart, 'pg_haops', 'failover', '--force', '--data',
 		$cluster->data($apart), '--yes-i-accept-loss', 'story'));
 is($status, 1, 'nothing is forced while a leader has a majority');
-like($err, qr/error: $third hears $leader, the leader, which this machine cannot reach\n.*hint: fix the connection/,
+my $hears = qr/$third receives heartbeats from the leader $leader/;
+like($err, qr/error: $hears, which this machine cannot reach\n.*hint: fix the connection/,
 	'and it is said who hears him');
 $net->heal($apart);
 $cluster->until_streaming($apart, $leader);

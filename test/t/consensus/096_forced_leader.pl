@@ -14,7 +14,7 @@ my @force = ('pg_haops', 'failover', '--force', '--data', $cluster->data($leader
 $cluster->until_streaming($other, $leader);
 $cluster->sql($leader, 'CREATE TABLE t AS SELECT 1 AS i');
 my ($status, $out, $err) = $cluster->run(@force);
-like($err, qr/error: \w+ leads already: nothing has to be forced/, 'not with a majority') or diag $out;
+like($err, qr/error: \w+ is already the leader: a forced failover is not needed/, 'not with a majority') or diag $out;
 
 kill 'KILL', $cluster->pids($other);
 kill 'KILL', $cluster->{witnesses}{w1}{pid};

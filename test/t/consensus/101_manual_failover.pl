@@ -24,7 +24,7 @@ sub settled_voters
 }
 
 $cluster->sql('n1', 'CREATE EXTENSION pg_haops; CREATE TABLE t (i int)');
-like(command(qw(n1 vote n1 off)), qr/^1 .*hand over the leadership/s, 'the leader keeps its vote');
+like(command(qw(n1 vote n1 off)), qr/^1 .*run pg_haops switchover first/s, 'the leader keeps its vote');
 like(command(qw(n1 vote n2 maybe)), qr/^2 .*on or off/s, 'a bad value');
 like(command(qw(n1 vote n2 off)), qr/^0 voters: n1\nfailover is manual/, 'the standby gives up its vote');
 like(command(qw(n2 status --wait 60)), qr/^0 .*no vote.*quorum.*manual failover: /s, 'and stays synchronous');

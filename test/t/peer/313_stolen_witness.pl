@@ -26,14 +26,14 @@ is(scalar(grep { slurp($_) =~ /\Q$key\E/ || index(slurp($_), pack('H*', $key)) >
 my ($status, $out, $err) = $cluster->run('pg_haops', 'status', '--data', $witness);
 is($status, 0, 'the witness shows the cluster') or diag "$out$err";
 like($out, qr/n1 leads/, 'as the leader sees it');
-unlike((($cluster->run('pg_haops', 'doctor', '--data', $witness))[1]), qr/password|lets the replication role in/,
+unlike((($cluster->run('pg_haops', 'doctor', '--data', $witness))[1]), qr/password|replication login to \S+ works/,
 	'doctor asks no PostgreSQL from there');
 
 for my $command ([ 'pause' ], [ 'leave', '--member', 'n2' ], [ 'switchover' ])
 {
 	($status, $out, $err) = $cluster->run('pg_haops', @$command, '--data', $witness);
 	isnt($status, 0, "$command->[0]: refused");
-	like($err, qr/a witness's key can not change the cluster: ask from a member with data, or give --key/,
+	like($err, qr/a witness key cannot change the cluster: run the command on a node, or specify --key/,
 		"$command->[0]: and it is said why");
 }
 
@@ -45,7 +45,8 @@ for my $command ([ 'status' ], [ 'pause' ],
 {
 	($status, $out, $err) = $cluster->run('pg_haops', @$command, @through);
 	isnt($status, 0, "$command->[0] with the stolen key: refused");
-	like($err, qr/the key is another|holds another key/, "$command->[0]: it is not the cluster's");
+	like($err, qr/uses a different key|key does not belong to the connecting member/,
+		"$command->[0]: it is not the cluster's");
 }
 
 # It does what it is there for.

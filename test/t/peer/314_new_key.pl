@@ -99,13 +99,13 @@ ok(!log_in($_, $login), "the old password opens nothing on $_") for 'n1', 'n2', 
 ok(log_in('n1', login_of('n1')), 'the new one does');
 is(login_of('n3'), login_of('n1'), 'and every member has it');
 like($cluster->sql('n1', 'CREATE EXTENSION pg_haops') .
-	$cluster->sql('n1', "SELECT message FROM haops.events WHERE message LIKE 'a new key%'"),
-	qr/^a new key for the cluster, asked for by \S+ from 127\.0\.0\.1/, 'an event says who asked for it');
+	$cluster->sql('n1', "SELECT message FROM haops.events WHERE message LIKE 'rotation of the cluster key%'"),
+	qr/^rotation of the cluster key, requested by \S+ from 127\.0\.0\.1/, 'an event says who asked for it');
 
 my @old = ('--key', "$dir/stolen", '--through', $cluster->place('n1', 'peer'));
 my ($status, $out, $err) = $cluster->run('pg_haops', 'pause', @old);
 isnt($status, 0, 'who has the old key: refused');
-like($err, qr/the key is another|holds another key/, 'and told why');
+like($err, qr/uses a different key|key does not belong to the connecting member/, 'and told why');
 
 # ---- Everything goes on with the new one ----
 
@@ -121,7 +121,8 @@ is($status, 0, 'the old leader streams again') or diag $out . $cluster->logs;
 $cluster->freeze('n1');
 ($status, $out, $err) = rotate($leader, '--timeout', 5);
 isnt($status, 0, 'not while a member does not answer');
-like($err, qr/error: n1: .*\n.*hint: nothing was changed; try again when that member follows, or remove/,
+like($err,
+	qr/error: n1: .*\n.*hint: nothing was changed; try again when that member is connected to the leader, or remove/,
 	'and it is said which');
 is(join(' ', glob "$dir/n?/pg_haops/pgsql_tmp/key.*"), '', 'nothing has begun, which would keep new members out');
 $cluster->thaw('n1');
@@ -137,11 +138,11 @@ ok(length $half, 'some have the new key by now');
 rmdir $cluster->state_file('n1', 'key.next.new') or die $!;
 ($status, $out) = $cluster->run('pg_haops', 'status', '--wait', 60, '--data', $cluster->data($leader));
 is($status, 0, 'all follow') or diag $out;
-like($out, qr/the old key still counts\n  -> pg_haops rotate-key/, 'status tells what is left to do');
+like($out, qr/the old key is still valid\n  -> run pg_haops rotate-key/, 'status tells what is left to do');
 ($status, $out, $err) = $cluster->run('pg_haops', 'witness', '--state', "$dir/w9", '--name', 'w9', '--key',
 	$cluster->state_file($leader, 'key'), '--listen', '127.0.0.1:' . HaOps::free_port(), '--join',
 	$cluster->place($leader, 'peer'));
-like($err, qr/a change of the key has not ended/, 'nobody joins, who would know one key of the two');
+like($err, qr/a key rotation is not finished/, 'nobody joins, who would know one key of the two');
 ($status, $out, $err) = rotate($leader);
 is($status, 0, 'the change goes on') or diag "$out$err";
 isnt(key_of('n1'), $new, 'another key again');
@@ -156,10 +157,10 @@ my ($gone) = grep { $_ ne $leader } 'n3', 'n2';
 File::Copy::copy($cluster->state_file($gone, 'key'), "$dir/gone") or die $!;
 chmod 0600, "$dir/gone";
 $out = under_load('a member is removed', $leader, 'leave', '--member', $gone, '--data', $cluster->data($leader));
-like($out, qr/^the cluster has a new key: $gone has no access any more$/m, 'which ends its access');
+like($out, qr/^the cluster has a new key, so $gone no longer has access$/m, 'which ends its access');
 ($status, $out, $err) = $cluster->run('pg_haops', 'status', '--key', "$dir/gone", '--through',
 	$cluster->place($leader, 'peer'));
-like($err, qr/the key is another|holds another key/, 'its key opens nothing');
+like($err, qr/uses a different key|key does not belong to the connecting member/, 'its key opens nothing');
 
 # ---- A thief who hides in his login; a key that is left from an earlier life ----
 

@@ -40,7 +40,7 @@ if (!$flood)
 		select(undef, undef, undef, 0.005) if $count > PER_SECOND * (time - $began);
 	}
 }
-$cluster->until_logged($leader, qr/have not proved the key: that from 127\.0\.0\.2/);
+$cluster->until_logged($leader, qr/are waiting for authentication: closed the connection from 127\.0\.0\.2/);
 
 my @ask = ('pg_haops', 'status', '--key', $cluster->key, '--through', $cluster->place($leader, 'peer'));
 $cluster->start($one);

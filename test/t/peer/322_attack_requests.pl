@@ -22,7 +22,7 @@ my $asker = $cluster->client('n2', q{SET SESSION AUTHORIZATION "张三"; SELECT 
 waiting('n2', 'Extension', 1);
 $cluster->power_off('n2');
 $cluster->thaw('n1');
-ok(eval { $cluster->until_logged('n1', qr/priority 7 .* asked for by role with OID \d+/) },
+ok(eval { $cluster->until_logged('n1', qr/priority 7 .* requested by role with OID \d+/) },
 	'the leader tells who asked');
 $cluster->start('n2');
 $cluster->run_ok('pg_haops', 'status', '--wait', 60, '--data', $cluster->data('n1'));

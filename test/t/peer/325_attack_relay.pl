@@ -40,7 +40,7 @@ $cluster->until_true(sub { IO::Socket::INET->new($cluster->place('n2', 'peer')) 
 my $before = key();
 my ($status, $out, $err) = $cluster->run('pg_haops', 'rotate-key', '--timeout', 5, '--data', $cluster->data('n1'));
 is($status, 1, 'the key is not changed');
-like($err, qr/n2: at \S+ another member answers, with number 1/, 'because the wrong member answers');
+like($err, qr/n2: a different member responded at \S+ \(member number 1\)/, 'because the wrong member answers');
 ok(key() eq $before && !glob($cluster->key . '.*'), 'and nothing was begun');
 
 undef $cluster;

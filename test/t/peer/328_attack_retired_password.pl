@@ -70,7 +70,7 @@ $cluster->run_ok('pg_haops', 'status', '--wait', 30, '--data', $cluster->data('n
 $cluster->run_ok('pg_haops', 'switchover', '--to', 'n2', '--data', $cluster->data('n1'));
 relay(sub { 0 });
 $cluster->until_true(sub { !$cluster->lives($late) }, 'the login has ended');
-like($cluster->log_of('late'), qr/does not belong to this member's key/, 'it is refused');
+like($cluster->log_of('late'), qr/does not match this member's cluster key/, 'it is refused');
 
 undef $cluster;
 done_testing();

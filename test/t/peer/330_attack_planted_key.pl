@@ -47,7 +47,7 @@ restart('n1');
 $cluster->run_ok('pg_haops', 'rotate-key', '--data', $cluster->data('n1'));
 kill 'CONT', $pid;
 $cluster->until_true(sub { kill 'HUP', $pid; !$cluster->lives($thief) }, 'his login has ended');
-like($cluster->log_of('thief'), qr/has begun during this login/, 'he is refused');
+like($cluster->log_of('thief'), qr/began during this login/, 'he is refused');
 
 undef $cluster;
 done_testing();

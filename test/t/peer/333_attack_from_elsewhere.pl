@@ -22,8 +22,9 @@ subtest 'a session by the old password' => sub {
 			"SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND usename = '$role'") },
 		'he is logged in');
 	kill 'STOP', $pid;    # as in a function that looks for no cancel
-	like(($cluster->run(@rotate))[2], qr/somebody is still logged in/, 'the change says so');
-	like(($cluster->run(@rotate))[2], qr/no session of the retired role $role is left/, 'the next one does not begin');
+	like(($cluster->run(@rotate))[2], qr/the old password may still be logged in/, 'the change says so');
+	like(($cluster->run(@rotate))[2], qr/may still have sessions of the retired role $role\b/,
+		'the next one does not begin');
 	kill 'CONT', $pid;
 	is(($cluster->run(@rotate))[0], 0, 'until he is gone');
 };
