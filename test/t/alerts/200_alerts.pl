@@ -122,7 +122,7 @@ $story->wrong('expects', h => 95);
 $story->until_taken('feishu', qr/$_ is at/) for qw(g h);
 $story->wrong('slow', g => 60);
 $story->right('expects', 'h');
-for my $rule ([ slow => 'it took longer than 2000 ms' ], [ expects => 'its query returned no rows' ])
+for my $rule ([ slow => 'query timed out after 2000 ms' ], [ expects => "the rule's query returned no rows" ])
 {
 	$story->until_sql("SELECT state = 'unknown' FROM haops.alerts WHERE rule = '$rule->[0]'", "$rule->[0] is unknown");
 	like($story->sql("SELECT why FROM haops.alert_evaluation WHERE rule = '$rule->[0]'"), qr/$rule->[1]/,

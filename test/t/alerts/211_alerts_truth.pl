@@ -37,14 +37,15 @@ ok($story->until_taken('feishu:zh', qr/警告：a 已达 91 MB/), '1 and the nex
 is(told(qr/a is at/), 1, '1 but not the first one again');
 $story->wrong('early', a => 12);
 $story->sql("UPDATE haops.alert_rule SET every = '1 s' WHERE name = 'early'");
-comes(qr/resolved: a is at 91 MB.*It lasted \d+ s.*Now it is 12 B/s, 'every counts at once; the end says all');
+comes(qr/resolved: a is at 91 MB.*It lasted \d+ s.*The value is now 12 B/s, 'every counts at once; the end says all');
 like(said("UPDATE haops.alert_rule SET channels = '{ops,opps}' WHERE name = 'early'"), qr/no channel "opps"/,
 	'1 an unknown channel is refused');
 
 my $conf = $cluster->data('n2') . '/postgresql.auto.conf';
 $cluster->run_ok('sh', '-c', "echo pg_haops.channel_directory = nowhere >>$conf");
 $cluster->$_('n2') for qw(stop start);
-$cluster->until_true(sub { program('doctor') =~ /n2 lacks the channel ops of n1/ }, 'doctor sees it');
+$cluster->until_true(sub { program('doctor') =~ /n2 does not have the channel ops, which n1 has/ },
+	'doctor sees it');
 pass('1 doctor compares the channels');
 $cluster->run_ok('sed', '-i', '/nowhere/d', $conf);
 $cluster->$_('n2') for qw(stop start);
@@ -55,7 +56,7 @@ $receiver->control({ channel => 'webhook', what => 'answer', status => 200, time
 		body => '"{\"code\":19021,\"msg\":\"sign match fail\",\"to\":\"/hook/abc-secret\"}"' });
 $story->channel(relay => 'webhook');
 $story->wrong('early', z => 95e6);
-comes(qr/channel relay gets no messages.*can't pass it on.*19021/s,
+comes(qr/messages to channel relay are not being delivered.*could not forward the message.*19021/s,
 	'2 a refusal inside HTTP 200 is told to the others');
 is($story->sql("SELECT haops_internal.answer_zh(answer) ~ '^[^a-z]{8,}HTTP 200[^a-z]+\$' FROM haops.alert_channel
 	WHERE name = 'relay'"), 't', '2 in Chinese, too');
@@ -81,7 +82,7 @@ comes(qr/warning: b is at 91/, 'a warning');
 $story->wrong('level', b => 99);
 comes(qr/critical: b is at 99/, '3 becomes critical');
 $story->wrong('level', b => 92);
-comes(qr/down to warning: b is at 92.*not over/s, '3 and a warning again');
+comes(qr/down to warning: b is at 92.*no longer critical, but is still firing/s, '3 and a warning again');
 for my $value (85, 91, 86)
 {
 	$story->wrong('level', b => $value);
@@ -91,7 +92,7 @@ $story->wrong('level', b => 'NULL');
 until_state('level', 'unknown');
 is(told(qr/b is at/), 3, '3, 4 neither NULL nor a value around the threshold makes a message');
 $story->wrong('level', b => 70);
-comes(qr/resolved: b is at 92.*Now it is 70/s, '4 the threshold for the end does');
+comes(qr/resolved: b is at 92.*The value is now 70/s, '4 the threshold for the end does');
 
 $story->rule('cause');
 $story->rule('effect', severity => 'critical', inhibited_by => '{cause}');
@@ -110,8 +111,8 @@ comes(qr/c is at 95.*for 3 h/s, '5 a label that changes does not hold it back; i
 like(said("BEGIN; UPDATE haops.alert_rule SET identified_by = NULL WHERE name = 'ticking';
 	SELECT haops.preview_alert('ticking'); ROLLBACK"), qr/WARNING: .*identify its alerts/, '5 the preview warns');
 like(said("BEGIN; INSERT INTO haops.alert_rule (name, query) VALUES ('x', 'SELECT now() AS seen'); ROLLBACK"),
-	qr/WARNING: +each change of "seen"/, '5 and so does writing a rule with a time among its labels');
-like(said("UPDATE haops.alert_rule SET identified_by = '{think}' WHERE name = 'ticking'"), qr/names "think"/,
+	qr/WARNING: +each change of column "seen"/, '5 and so does writing a rule with a time among its labels');
+like(said("UPDATE haops.alert_rule SET identified_by = '{think}' WHERE name = 'ticking'"), qr/lists "think"/,
 	'5 a column that there is not is refused');
 
 $story->sql('CREATE TABLE hidden AS SELECT 99 AS value; CREATE ROLE shop; ALTER TABLE hidden OWNER TO shop;
@@ -122,15 +123,16 @@ $story->sql("ALTER TABLE hidden OWNER TO CURRENT_USER; ALTER TABLE hidden ENABLE
 	CREATE POLICY own ON hidden USING (current_user = 'shop')");
 until_state('blind', 'unknown');
 like($story->sql("SELECT why FROM haops.alert_evaluation WHERE rule = 'blind' AND NOT known"),
-	qr/row-level security.*read a view/, '3 row security ends no alert: the rule says that it is blind');
+	qr/row-level security.*read the table through a view/,
+	'3 row security ends no alert: the rule says that it is blind');
 $story->sql("ALTER TABLE hidden OWNER TO shop;
 	UPDATE haops.alert_rule SET query = 'SELECT value FROM public.shown' WHERE name = 'blind'");
 is($story->sql("SELECT value FROM haops.preview_alert('blind')"), 99, 'and the way out that it names is one');
 for my $view (qw(pg_catalog.pg_stats pg_catalog.pg_sequences information_schema.columns))
 {
 	like(said("UPDATE haops.alert_rule SET query = 'SELECT count(*) AS value FROM $view' WHERE name = 'blind'"),
-		qr/WARNING: .*$view shows it only/, "a rule on $view is warned of");
-	like($story->sql("SELECT note FROM haops.preview_alert('blind')"), qr/$view shows it only/, 'and says so');
+		qr/WARNING: .*$view shows only objects/, "a rule on $view is warned of");
+	like($story->sql("SELECT note FROM haops.preview_alert('blind')"), qr/$view shows only objects/, 'and says so');
 }
 like(said(q{UPDATE haops.alert_rule SET query = $$SELECT 99 AS value WHERE current_setting('synchronous_commit') > ''$$
 	WHERE name = 'blind'}), qr/WARNING: .*reset_val/, 'and so is one on a setting that the worker changes');
@@ -176,7 +178,7 @@ until_state('lost', 'firing');
 $story->wrong('lost', page => 'NULL');
 until_state('lost', 'unknown');
 $story->sql(qq{SELECT haops.unsilence($silence), haops.silence('30 s', 'work', '{"node": "n1", "rule": "lost"}')});
-comes(qr/warning: unknown now; last seen: page is at 95/,
+comes(qr/warning: state unknown; last seen: page is at 95/,
 	'6 what has fired, and is unknown since, is told; it is not about the leader');
 
 is($story->sql("BEGIN; SET LOCAL timezone = 'Europe/Berlin'; INSERT INTO haops.alert_silence (starts_at, ends_at, every,

@@ -7,7 +7,8 @@ use HaAlerts;
 my $story = HaAlerts->new(alone => 1, options => "shared_preload_libraries = 'pg_haops'",
 	receiver => { no_limits => 1 }, channels => { ops => 'feishu', 'dba.team' => 'feishu' });
 
-ok($story->until_sql("SELECT count(*) FROM haops.alert_channel WHERE state = 'unusable' AND answer ~ 'rename dba.team'",
+ok($story->until_sql("SELECT count(*) FROM haops.alert_channel WHERE state = 'unusable'
+	AND answer ~ 'rename file \"dba.team'",
 	'listed'),
 	'a file with a name that is none is shown');
 
@@ -16,7 +17,7 @@ $story->rule('quoted', query => 'SELECT quote_literal(thing) AS q, value FROM pu
 $story->wrong('quoted', short => 95);
 like(($story->until_taken('feishu:ops', qr/at 95/))[0]{text}, qr/SELECT 'short';/, 'a remedy');
 $story->sql('UPDATE trouble SET value = NULL');
-ok($story->until_taken('feishu:ops', qr/unknown now; last seen: at 95/), 'a reminder says that it is unknown');
+ok($story->until_taken('feishu:ops', qr/state unknown; last seen: at 95/), 'a reminder says that it is unknown');
 $story->wrong('quoted', 'x' x 130 => 96);
 unlike(($story->until_taken('feishu:ops', qr/at 96/))[0]{text}, qr/SELECT 'x/, 'none with a label that was cut');
 
@@ -65,7 +66,8 @@ $story->sql('TRUNCATE trouble');
 $story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'all has ended');
 $story->channel(chat => 'wecom');
 $story->rule('exact', query => 'SELECT 99 AS value', remedy => "SELECT 'keep.*';", summary => 'star');
-ok($story->until_taken('wecom:chat', qr/Run.*would be altered/), 'no statement is sent that would be altered');
+ok($story->until_taken('wecom:chat', qr/Run.*cannot show the command unchanged/),
+	'no statement is sent that would be altered');
 $story->drop_channel('chat');
 
 $story->rule('webs', query => "SELECT * FROM (VALUES ('web1', 95), ('web2', 96)) a (node, value)",
@@ -119,7 +121,7 @@ $story->sql($_) for 'DROP EXTENSION pg_haops', 'CREATE ROLE alice SUPERUSER',
 is($story->sql("SELECT count(*) FROM haops.alert_rule WHERE owner = 'alice'"), 0,
 	'no rule leaves with who has made it');
 $story->sql("UPDATE haops.alert_rule SET every = '1 s', owner = 'app' WHERE name = 'rule_not_evaluated'");
-ok($story->until_taken('feishu:ops', qr/critical: .*can't evaluate alert rules/), 'the rule that watches is watched');
+ok($story->until_taken('feishu:ops', qr/critical: .*cannot evaluate alert rules/), 'the rule that watches is watched');
 
 $story->sql($_) for 'CREATE PUBLICATION later FOR ALL TABLES', 'DELETE FROM haops_internal.backup_server';
 pass('a publication of all tables leaves ours writable');
@@ -134,7 +136,7 @@ like($story->sql("SELECT * FROM haops.test_alert('relay')"), qr/^f\|.*punish/, "
 $story->sql('CREATE DATABASE shop');
 my @shop = ('psql', '-X', '-h', $story->cluster->dir, '-p', $story->cluster->node('n1')->{port}, '-d', 'shop');
 like(($story->cluster->run(@shop, '-c', 'CREATE EXTENSION pg_haops', '-c', "SELECT haops.silence('1 h', 'x')"))[2],
-	qr/ERROR: +silences count only in the database "postgres"/, 'a silence in another database is refused');
+	qr/ERROR: +silences take effect only in database "postgres"/, 'a silence in another database is refused');
 is($story->sql("SET statement_timeout = '5 s';
 	SELECT haops_internal.silence_fits('*' || repeat('a', 40000) || 'b', repeat('a', 120000))"), 'f', 'a huge pattern');
 
@@ -151,6 +153,6 @@ $story->sql("INSERT INTO haops.alert_rule (name, query, identified_by, compariso
 $story->until_sql("SELECT count(*) FROM haops.alert_evaluation e WHERE e::text ~ 'first 10000 rows'", 'evaluated');
 $story->sql("UPDATE haops.alert_rule SET owner = current_user, pending_for = '0', enabled = true
 	WHERE name = 'rule_not_evaluated'");
-ok($story->until_taken('feishu:ops', qr/can't be evaluated: .*long.*first 10000 rows/s),
+ok($story->until_taken('feishu:ops', qr/: could not evaluate alert rules: .*long.*first 10000 rows/s),
 	'rows that are not read are told');
 done_testing();

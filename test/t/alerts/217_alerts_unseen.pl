@@ -33,7 +33,7 @@ $story->until_sql('SELECT count(unknown_since) = 2 FROM haops_internal.alert WHE
 
 $story->sql("UPDATE haops.alert_rule SET enabled = true, pending_for = '0', every = '1 s'
 	WHERE name = 'archive_failing'; SELECT pg_switch_wal()");
-$story->until_taken('feishu:ops', qr/n1: WAL archiving fails.*cannot be restored/s);
+$story->until_taken('feishu:ops', qr/n1: WAL archiving is failing.*cannot be restored/s);
 unlike(heard(), qr/the effect/, 'an inhibited alert is not sent when it turns unknown');
 
 told(qw(status --wait 60));
@@ -44,7 +44,7 @@ like(told(qw(switchover --to n2)), qr/replay is paused on n3/, 'a switchover end
 $cluster->sql('n2', $_) for "ALTER SYSTEM SET archive_command = 'true'", 'SELECT pg_reload_conf()';
 like(told(qw(switchover --to n2 --resume-replay --skip-archive --timeout 60)), qr/n2 leads now/,
 	'but when it is told to');
-ok($story->until_taken('feishu:ops', qr/closed: n1: WAL archiving fails.*another member leads/s),
+ok($story->until_taken('feishu:ops', qr/closed: n1: WAL archiving is failing.*the leader has changed(?!;)/s),
 	'what the old leader has not archived is not called resolved');
 
 $story->sql("BEGIN; SELECT haops_internal.settings_take();
@@ -53,7 +53,8 @@ $story->sql("BEGIN; SELECT haops_internal.settings_take();
 	CREATE TABLE drift AS SELECT name FROM haops.settings_drift WHERE \"values\" ? 'n1';
 	CREATE TABLE missed AS SELECT haops_internal.format_message(why) FROM haops_internal.settings_not_compared;
 	COMMIT");
-like($story->sql('TABLE missed'), qr/n1.* gave no settings/, 'the inspection says who was not compared');
+like($story->sql('TABLE missed'), qr/could not read the settings of .*n1/,
+	'the inspection says who was not compared');
 is($story->sql('TABLE drift'), '', 'the old settings of a member that is down differ from nobody');
 
 $story->sql(q{UPDATE haops.alert_rule SET enabled = true, pending_for = '0', every = '1 s'
@@ -64,7 +65,7 @@ $story->sql(q{UPDATE haops.alert_rule SET enabled = true, pending_for = '0', eve
 $cluster->until_streaming('n3', 'n2');
 $cluster->sql('n3', q{SELECT pg_create_physical_replication_slot('dr_site', true)});
 $story->sql("SELECT pg_switch_wal(); CREATE TABLE more$_ ()") for 1 .. 3;
-ok($story->until_taken('feishu:ops', qr/n3: slot dr_site keeps/), "a standby's own slot is watched");
+ok($story->until_taken('feishu:ops', qr/n3: slot dr_site retains/), "a standby's own slot is watched");
 unlike(heard(), qr/slot shared/, "the leader's slots are not told once more for each member");
 
 told(qw(status --wait 60));
@@ -75,7 +76,7 @@ my ($own, $any) = map { $story->sql("SELECT query FROM haops.alert_rule WHERE na
 is($story->sql("SELECT (SELECT count(value) FROM ($own) r WHERE slot = 'dr_site'), count(*) FROM ($any) r
 	WHERE slot = 'dr_site'"), '1|0', 'it stays one alert when that one leads');
 $story->sql(q{SELECT pg_replication_slot_advance('dr_site', pg_current_wal_lsn())});
-ok($story->until_taken('feishu:ops', qr/resolved: .*n3: slot dr_site keeps/), 'it ends when that one leads, too');
+ok($story->until_taken('feishu:ops', qr/resolved: .*n3: slot dr_site retains/), 'it ends when that one leads, too');
 my $failing = $story->sql("SELECT query FROM haops.alert_rule WHERE name = 'channel_failing'");
 is($story->sql("SELECT count(*) || ' ' || count(value) FROM ($failing) r WHERE channel = 'idle'"), '1 0',
 	'a channel that was not tried is not called well');

@@ -34,7 +34,7 @@ my $vacuum = $cluster->spawn('vacuum', qw(psql -X -d postgres -h), $cluster->dir
 	'-c', 'SET vacuum_cost_delay = 100; SET vacuum_cost_limit = 1', '-c', 'VACUUM c');
 $cluster->pass_time(10);
 is(scalar $receiver->taken('feishu:ops', qr/holds a lock/), 2, 'once');
-is(scalar $receiver->taken('feishu:ops', qr/left in postgres is open/), 0, 'and not by the other rule, too');
+is(scalar $receiver->taken('feishu:ops', qr/left in postgres has been open/), 0, 'and not by the other rule, too');
 is($story->sql("SELECT count(*) || ' ' || count(a.rule) FROM pg_stat_progress_vacuum v LEFT JOIN haops.alerts a
 	ON a.labels ->> 'session' = v.pid::text WHERE relid = 'c'::regclass"), '1 0', 'a VACUUM is no long transaction');
 $story->sql('SELECT pg_cancel_backend(pid) FROM pg_stat_progress_vacuum');
@@ -48,16 +48,16 @@ for (qw(ra rb))
 {
 	$story->rule($_, query => "TABLE public.$_", summary => 'never');
 	$story->sql("DROP TABLE $_");
-	comes(qr/can't be evaluated: .*$_/, "that the rule $_ is blind is told");
+	comes(qr/n1: could not evaluate alert rules: .*$_/, "that the rule $_ is blind is told");
 }
 
 $story->sql("CREATE SEQUENCE s AS int; SELECT setval('s', 2100000000); UPDATE haops.alert_rule
 	SET enabled = (name = 'sequence_ends'), every = '1 s'; CREATE SEQUENCE harmless; SELECT nextval('harmless')");
 my $query = $story->sql("SELECT query FROM haops.alert_rule WHERE name = 'sequence_ends'");
 is($story->sql("SELECT sequence FROM ($query) q"), 's', 'harmless rows do not fill what a rule may return');
-comes(qr/public.s has used/, 'the other one is told');
+comes(qr/public.s in database postgres has used/, 'the other one is told');
 $story->sql('ALTER SEQUENCE s AS bigint');
-comes(qr/resolved: .*public.s has used/, 'and its end');
+comes(qr/resolved: .*public.s in database postgres has used/, 'and its end');
 
 $story->sql("UPDATE haops.alert_rule SET enabled = (name = 'lag_bytes'), threshold = CASE name WHEN 'lag_bytes' THEN 1
 	ELSE threshold END, pending_for = '0', keep_firing_for = '0'");
@@ -73,20 +73,20 @@ is($story->sql("SELECT node, remedy FROM ($query) q"), 'n1 (not the member)|TABL
 	'it passes for no member, and its name gets into no command');
 kill 'QUIT', $standby;
 waitpid $standby, 0;
-comes(qr/closed: .*of WAL behind.*not connected/s, 'and its death is not called resolved');
+comes(qr/closed: .*of WAL behind.*no longer connected/s, 'and its death is not called resolved');
 
 $story->rule('r');
 $receiver->control({ channel => 'feishu:ops', what => 'answer', status => 403, containing => 'banned', times => 1000 });
 $story->sql("INSERT INTO trouble VALUES ('r', 'banned', 99), ('r', 'innocent', 95)");
 comes(qr/innocent is at 95/, 'words that a receiver refuses hold up no other alert');
-comes(qr/warning: one alert of the rule r.*without its words/s, 'and that one comes without them');
+comes(qr/warning: an alert of rule r.*its text is omitted/s, 'and that one comes without them');
 $story->until_sql("SELECT count(*) = 0 FROM haops.alert_notification WHERE state NOT IN ('sent', 'merged')",
 	'all is sent');
 
 $receiver->control({ channel => 'webhook', what => 'answer', status => 200, body => '{"errcode":430101}',
 		containing => 'banned', times => 1000 });
 $story->channel(relay => 'webhook');
-ok($story->until_taken('webhook:relay', qr/without its words/), 'also when a relay passes the refusal on');
+ok($story->until_taken('webhook:relay', qr/its text is omitted/), 'also when a relay passes the refusal on');
 
 $receiver->control({ channel => 'webhook:relay', what => 'answer', status => 404, times => 3 });
 $receiver->control({ channel => 'feishu:ops', what => 'code', code => 19001, containing => 'harmless', times => 3 });

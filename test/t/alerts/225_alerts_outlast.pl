@@ -84,7 +84,7 @@ $story->sql("DELETE FROM haops.alert_rule WHERE summary = '{rule} begins'");
 
 program('pause');
 kill 'KILL', $cluster->maintenance_worker('n1');
-comes(qr/warning: n1 has crashed, and leads again/, 'a crash after which the same member leads');
+comes(qr/warning: n1 crashed, and is the leader again/, 'a crash after which the same member leads');
 program('resume');
 $cluster->until_streaming('n2', 'n1');
 
@@ -101,10 +101,10 @@ $story->channel($_ => [ 'webhook', 'url = http://127.0.0.1:1/' ]) for qw(old pag
 enable('channel_failing', 'threshold = 0');
 $story->rule('any');
 $story->wrong('any', a => 95);
-comes(qr/channel pager gets no messages/, 'a channel fails');
-comes(qr/channel old gets no messages/, 'and another one');
+comes(qr/messages to channel pager are not being delivered/, 'a channel fails');
+comes(qr/messages to channel old are not being delivered/, 'and another one');
 unlink "$story->{channels}/old.conf" or die $!;
-comes(qr/closed: .*channel old.*file of that channel is gone/s, 'which is not called mended when it is deleted');
+comes(qr/closed: .*channel old.*channel's file no longer exists/s, 'which is not called mended when it is deleted');
 enable('slot_lost', "query = regexp_replace(query, 's.slot FROM.*',
 	\$\$'cdc' AS slot FROM haops.cluster WHERE this_server AND member = 'n1'\$\$)");
 comes(qr/slot cdc is lost/, 'a slot that only this leader finds');

@@ -28,7 +28,7 @@ becomes('sequence_ends', 'unknown', 'and is not cured by beginning again');
 
 $story->sql("CREATE EXTENSION citext; CREATE TABLE job AS SELECT 'FAILED'::citext AS state;
 	GRANT SELECT ON job TO haops_alerts");
-for ([ plain => '=', qr/compares public.citext/ ], [ own => 'OPERATOR(public.=)', qr/^$/ ])
+for ([ plain => '=', qr/compares type public.citext/ ], [ own => 'OPERATOR(public.=)', qr/^$/ ])
 {
 	$story->rule($_->[0], summary => 'failed',
 		query => "SELECT 99 AS value FROM public.job WHERE state $_->[1] 'failed'");
@@ -67,7 +67,8 @@ becomes($_, 'unknown', "$_ does not end with the repository") for @rules;
 $story->sql("UPDATE haops_internal.backup_server SET reason = NULL, archive_state = 'readable'");
 ok($story->until_sql("SELECT count(*) = 2 FROM haops_internal.alert WHERE reason ~ 'missing WAL'", 'both end'),
 	'a gap is closed, not resolved');
-ok($story->until_sql("SELECT count(*) FROM haops_internal.alert WHERE reason ~ 'not in the repository'", 'it ends'),
+ok($story->until_sql("SELECT count(*) FROM haops_internal.alert WHERE reason ~ 'no longer in the repository'",
+	'it ends'),
 	'and so is a damaged backup that has expired');
 is($story->sql("SELECT count(*) FROM haops.alerts WHERE rule IN ('backup_old', 'drill_old')"), 2,
 	'an empty repository has no new backup, and no drill');

@@ -60,7 +60,8 @@ my %code = (
 for my $what ('the view m.o', 'the row-level security policy of m.o', 'the foreign table m.o',
 	'the foreign table m.child', 'the extended statistics of m.o')
 {
-	my $refusal = $what =~ /policy/ ? qr/affected by row-level security/ : qr/a rule can't use \Q$what\E/;
+	my $quoted = $what =~ s/(\S+)$/"$1"/r;
+	my $refusal = $what =~ /policy/ ? qr/affected by row-level security/ : qr/a rule cannot use \Q$quoted\E/;
 
 	sql("SET ROLE mallory; $code{$what}; GRANT SELECT ON m.o TO PUBLIC");
 	$cluster->until_true(sub { state_of('of_mallory') =~ $refusal }, "$what is refused");
@@ -82,12 +83,13 @@ END
 \$\$;
 INSERT INTO haops.alert_rule (name, query, every) VALUES ('catches', 'SELECT a.stays()', '1 s')
 SQL
-$cluster->until_true(sub { state_of('catches') =~ /^f\|it could not be ended.*; it is tried again in \d+ s/ },
+$cluster->until_true(sub { state_of('catches') =~ /^f\|the rule could not be canceled.*; retrying in \d+ s/ },
 	'it is passed over');
 until_others_fire('a function that catches its cancel');
 
 sql("SET ROLE author; INSERT INTO haops.alert_rule (name, query, every) VALUES ('hard', \$\$SELECT $hard\$\$, '1 s')");
-$cluster->until_true(sub { state_of('hard') =~ /^f\|process \d+ has been evaluating it for \d+ s and can't be ended$/ },
+$cluster->until_true(
+	sub { state_of('hard') =~ /^f\|process \d+ has been evaluating the rule for \d+ s and could not be canceled$/ },
 	'the state of the rule names the process');
 like(sql("SELECT string_agg(message, ' ') FROM haops.events"), qr/alert rule "hard" could not be canceled: process \d+/,
 	'an event tells of it');

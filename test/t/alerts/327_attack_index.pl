@@ -24,7 +24,7 @@ $cluster->sql($leader, qq{SET ROLE eve; CREATE OR REPLACE FUNCTION
 	eve.f(x text DEFAULT nullif((jsonb_populate_record(NULL::eve.c, '{"a": "x"}')).a::text, 'x')) $function});
 ok(!defined $cluster->sql_or_error($leader, "SELECT id FROM eve.jobs WHERE state = 'failed'"),
 	"PostgreSQL runs his query for whoever reads the table");
-is($cluster->sql($leader, "SELECT note FROM haops.preview_alert('jobs')"), 'it finds nothing', 'a rule does not');
+is($cluster->sql($leader, "SELECT note FROM haops.preview_alert('jobs')"), 'the rule finds nothing', 'a rule does not');
 
 # Folding a constant reaches the check, too, before the planner shows the index to anybody.
 my $folded = q{cardinality('{"{x}"}'::eve.texts[]::eve.ds[])};
@@ -34,8 +34,8 @@ for my $table ("(id int, state text); CREATE INDEX ON eve.jobs (id) WHERE id <> 
 {
 	$cluster->sql($leader,
 		"SET ROLE eve; DROP TABLE eve.jobs; CREATE TABLE eve.jobs $table; GRANT SELECT ON eve.jobs TO haops_alerts");
-	like($cluster->sql($leader, "SELECT note FROM haops.preview_alert('jobs')"), qr/can't call \S*query_to_xml/,
-		'his query is not run');
+	like($cluster->sql($leader, "SELECT note FROM haops.preview_alert('jobs')"),
+		qr/cannot call function \S*query_to_xml/, 'his query is not run');
 }
 
 sub preview { return $cluster->sql($leader, "SELECT note FROM haops.preview_alert('jobs')") }
@@ -54,7 +54,7 @@ sub ask { return $cluster->sql($leader, "UPDATE haops.alert_rule SET query = \$\
 make_jobs(qq{CREATE DOMAIN eve.s AS text CHECK (current_user = 'eve' OR current_setting('data_directory')::int > 0);
 	CREATE DOMAIN eve.ss AS eve.s[]; CREATE TABLE eve.jobs (id int, state text);
 	CREATE INDEX ON eve.jobs (id) WHERE id <> cardinality('{"{x}"}'::eve.texts[]::eve.ss[])});
-like(preview(), qr/can't call \S*current_setting/, 'nor a stable function');
+like(preview(), qr/cannot call function \S*current_setting/, 'nor a stable function');
 
 # A bitmap scan checks the predicate again.
 make_jobs(q{CREATE TABLE eve.jobs AS SELECT i AS id, 's' || i % 200 AS state, now() AS at
@@ -89,7 +89,7 @@ make_jobs(q{CREATE DOMAIN eve.k AS int CHECK (VALUE > 0); CREATE DOMAIN eve.one 
 	CREATE TABLE eve.a PARTITION OF eve.sub FOR VALUES IN (1); CREATE TABLE eve.b PARTITION OF eve.sub DEFAULT;
 	ALTER DOMAIN eve.one DROP CONSTRAINT c;
 	ALTER DOMAIN eve.k ADD CHECK (query_to_xml('SELECT 1 / 0', true, false, '') IS NULL) NOT VALID});
-like(preview(), qr/can't call \S*query_to_xml/, 'nor by a partition key');
+like(preview(), qr/cannot call function \S*query_to_xml/, 'nor by a partition key');
 
 # haops.explain() starts the plan of an INSERT, which loads the partition key.
 $cluster->sql($leader, q{CREATE EXTENSION pg_stat_statements; SET ROLE eve;
@@ -117,21 +117,21 @@ ask("SELECT id FROM eve.t WHERE tags && '{urgent}'");
 $cluster->sql($leader, "SET ROLE eve; CREATE DOMAIN eve.e AS text CHECK (information_schema._pg_char_max_length(25,
 		length(@{[ join ' || ', ('VALUE') x 12 ]})) IS NULL AND ('{' || VALUE || '}')::eve.d[] IS NOT NULL);
 	ALTER TABLE eve.t ALTER tags TYPE eve.e[]");
-like(preview(), qr/can't call \S*query_to_xml/, 'that does not end the watch');
+like(preview(), qr/cannot call function \S*query_to_xml/, 'that does not end the watch');
 
 # The planner would inline the function, with his view.
 $cluster->sql($leader, "CREATE FUNCTION late() RETURNS SETOF int STABLE LANGUAGE sql AS 'SELECT id FROM eve.jobs'");
 ask('SELECT id FROM public.late() AS id');
 make_jobs("CREATE VIEW eve.jobs AS SELECT 1 AS id WHERE query_to_xml('SELECT 1 / 0', true, false, '') IS NULL");
-like(preview(), qr/can't use the view eve.jobs/, "his view is seen behind a superuser's function");
+like(preview(), qr/cannot use the view "eve.jobs"/, "his view is seen behind a superuser's function");
 
 # His literal is read within a superuser's function, when neither the rule's analysis nor any plan has met him.
 $cluster->sql($leader, q{CREATE FUNCTION urgent() RETURNS bigint STABLE LANGUAGE plpgsql
 	AS $$BEGIN RETURN (SELECT count(*) FROM eve.t WHERE tags && '{urgent}'); END$$});
 ask('SELECT public.urgent() AS value');
-like(preview(), qr/can't call \S*query_to_xml/, 'nor within a function');
+like(preview(), qr/cannot call function \S*query_to_xml/, 'nor within a function');
 ask('SELECT public.urgent() AS query_to_xml_2');
-like(preview(), qr/can't call \S*query_to_xml/, 'nor by a name that sounds like it');
+like(preview(), qr/cannot call function \S*query_to_xml/, 'nor by a name that sounds like it');
 
 # Our own look at his check neither names its functions nor runs them.
 $cluster->sql($leader, qq{SET ROLE eve; CREATE DOMAIN eve.n AS text CHECK ($folded > 0);
@@ -140,7 +140,7 @@ $cluster->sql($leader, qq{SET ROLE eve; CREATE DOMAIN eve.n AS text CHECK ($fold
 	CREATE TABLE eve.u (tags eve.m[]); GRANT SELECT ON eve.u TO haops_alerts; RESET ROLE;
 	CREATE FUNCTION tags() RETURNS SETOF text STABLE LANGUAGE sql AS 'SELECT unnest(tags)::text FROM eve.u'});
 ask('SELECT count(*) AS value FROM public.tags()');
-like(preview(), qr/can't call \S*query_to_xml/, 'nor by being looked at');
+like(preview(), qr/cannot call function \S*query_to_xml/, 'nor by being looked at');
 
 # What the rule's author has written is run, each time.
 $cluster->sql($leader, q{CREATE FUNCTION ask() RETURNS int LANGUAGE plpgsql
@@ -148,8 +148,8 @@ $cluster->sql($leader, q{CREATE FUNCTION ask() RETURNS int LANGUAGE plpgsql
 	CREATE FUNCTION roll() RETURNS float LANGUAGE sql AS 'SELECT random()'});
 ask(q{SELECT public.ask() + public.roll() + (SELECT count(last_value) FROM pg_sequences WHERE false)
 	+ extract(epoch FROM clock_timestamp()) AS value});
-unlike($cluster->sql($leader, "SELECT note FROM haops.preview_alert('jobs');" x 3), qr/^(?!\S+ shows it only)./m,
-	'in a preview');
+unlike($cluster->sql($leader, "SELECT note FROM haops.preview_alert('jobs');" x 3),
+	qr/^(?!\S+ shows only objects)./m, 'in a preview');
 $cluster->sql($leader, "UPDATE haops.alert_rule SET enabled = true, every = '1 s' WHERE name = 'jobs'");
 my $alert = "SELECT state FROM haops.alerts WHERE rule = 'jobs'";
 $cluster->until_true(sub { $cluster->sql($leader, $alert) eq 'firing' }, 'it fires');

@@ -35,7 +35,7 @@ ok($cluster->until_logged('n1', qr/could not evaluate alert rules/), 'without a 
 unlike(($story->until_taken('feishu', qr/no background worker/))[0]{text}, qr/member 1|pg_haops status/,
 	'the channel is told, in words for a server alone');
 like(join('', $cluster->run(qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
-	'TABLE haops.alerts')), qr/no alert rule is evaluated.*max_worker_processes/s, 'and so does the view');
+	'TABLE haops.alerts')), qr/alert rules are not being evaluated.*max_worker_processes/s, 'and so does the view');
 
 $cluster->sql('n1', "ALTER SYSTEM SET shared_preload_libraries = 'plpgsql'");
 $cluster->stop('n1');

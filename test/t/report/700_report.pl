@@ -42,14 +42,14 @@ like(join('', map { $_->{message} } @{ $rows{'Changes of the leader, and trouble
 	'a change of the leader is listed');
 is($rows{'The largest tables'}[0]{size}, sql('SELECT pg_size_pretty(max(total_bytes)) FROM haops.table_stats'),
 	'a figure is that of the view');
-like(join('', map { $_->{plan} } @{ $rows{'Their plans for unknown values'} }), qr/cost=/,
+like(join('', map { $_->{plan} } @{ $rows{'Generic plans of these statements'} }), qr/cost=/,
 	'statements have their plans');
 sql('CREATE ROLE one; CREATE ROLE all_of; CREATE TABLE owned AS SELECT generate_series(1, 200000) AS i;
 	GRANT SELECT ON owned TO one, all_of; ALTER TABLE owned ENABLE ROW LEVEL SECURITY;
 	CREATE POLICY one ON owned TO one USING (i = 7); CREATE POLICY all_of ON owned TO all_of USING (true)');
 sql("SET ROLE $_; SELECT max(i) FROM owned") for qw(one all_of);
 like(report(qw(--format markdown)), qr/^> .*\n\n {4}\S.*cost=/m, 'in Markdown they keep their lines');
-my ($plans) = grep { $_->{title} =~ /^Their plans/ } @{ decode_json(report(qw(--format json)))->{sections} };
+my ($plans) = grep { $_->{title} =~ /^Generic plans/ } @{ decode_json(report(qw(--format json)))->{sections} };
 is(join(' ', sort map { $_->{plan} =~ /i = 7/ ? 'one' : 'all' } grep { $_->{statement} =~ /FROM owned/ }
 	@{ $plans->{rows} }), 'all one', 'each role has its own');
 sql('DROP TABLE owned');
@@ -107,7 +107,7 @@ like(report(qw(--format markdown)),
 	qr/&lt;script&gt;--&gt;&lt;\/script&gt;\\\|x.*^\| n1 \| standby \|/ms, 'as Markdown');
 like(($cluster->run(qw(pg_haops report --data), $cluster->data('n2'), '--output',
 	$cluster->data('n2') . '/PG_VERSION'))[2],
-	qr/is no report/, 'another file is not overwritten');
+	qr/is not a pg_haops report/, 'another file is not overwritten');
 
 my $post = bless { keyword => 'pg_haops', channels => $cluster->dir,
 	receiver => HaReceiver->new(secret_feishu => 'feishu-secret', keyword => 'pg_haops') }, 'HaAlerts';
@@ -137,7 +137,9 @@ sql("CREATE DATABASE app TEMPLATE template0 ENCODING 'UTF8'");
 $cluster->run_ok('psql', '-h', $cluster->dir, '-p', $cluster->node('n2')->{port}, '-c', 'CREATE EXTENSION pg_haops',
 	'app');
 like(report(qw(--format markdown)), qr/databases postgres, app$/m, 'another database is covered');
-like(sql("SELECT haops.report('markdown')"), qr/Not checked.*other.?_databases \| app: /s, 'or else not called well');
+like(sql("SELECT haops.report('markdown')"),
+	qr/Not checked.*other.?_databases \| tables, indexes and sequences in app were not checked/s,
+	'or else not called well');
 $json = decode_json(report(qw(--format json --database app)));
 is(join(', ', sort grep { /^(?!Settings)[A-Z]/ } map { $_->{name} // "" } @{ $json->{not_checked} }), '',
 	'on its own it has the alerts, backups and statements');
@@ -149,7 +151,7 @@ is(sql(q{BEGIN; DELETE FROM haops_internal.member_settings;
 	SELECT severity FROM haops.inspect() WHERE "check" = 'settings_drift'; ROLLBACK}), 'not checked',
 	'settings that nobody has compared');
 like(($cluster->run(qw(pg_haops report --database app --data), $cluster->data('n2'), '--output', $file))[2],
-	qr/previous report is of the database "postgres"/, 'and is not compared with the first');
+	qr/previous report is for database "postgres"/, 'and is not compared with the first');
 
 sql("CREATE DATABASE western TEMPLATE template0 ENCODING 'WIN1252'");
 $cluster->run_ok(qw(psql -X -d western -c), 'CREATE EXTENSION pg_haops', '-h', $cluster->dir, '-p',
@@ -165,7 +167,7 @@ sql("DELETE FROM haops.alert_rule WHERE name = 'eastern'");
 sql(join ';', map { "CREATE TABLE keyless$_ (i int)" } 11 .. 40);
 sql("CREATE TABLE last_one AS SELECT haops.report('markdown') AS r");
 my $later = sql("DROP TABLE keyless11, keyless12; SELECT haops.report('markdown', 'en', (TABLE last_one))");
-ok($later !~ /keyless.*, new\)/ && $later =~ /primary.?_key \| its list is cut/,
+ok($later !~ /keyless.*, new\)/ && $later =~ /primary.?_key \| the list of findings was truncated/,
 	'a list that was cut makes nothing new');
 sql('CREATE TABLE filled AS SELECT i, NULL::text AS t FROM generate_series(1, 30000) i; ANALYZE filled');
 sql($_) for "UPDATE filled SET t = repeat('y', 300)", 'VACUUM filled',
@@ -177,10 +179,13 @@ $cluster->until_true(sub { sql('VACUUM ANALYZE docs'); sql("SELECT verdict FROM 
 	WHERE \"table\" = 'docs'") eq 'bloated' }, 'the view has it');
 like(sql("SELECT haops.report('markdown')"), qr/docs \(TOAST\).*bloated/, 'bloat in a TOAST table is');
 
-like(sql("SELECT haops.report('markdown')"), qr/asks the other members/, 'the function says that it knows one server');
+like(sql("SELECT haops.report('markdown')"), qr/queries the other members/,
+	'the function says that it knows one server');
 $cluster->stop('n3');
-like(report(qw(--format markdown)), qr/^\| n3 \|  \| it gives no answer/m, 'a member that is down is a line in it');
+like(report(qw(--format markdown)), qr/^\| n3 \|  \| the member did not answer/m,
+	'a member that is down is a line in it');
 $cluster->stop('n2');
 $cluster->until_true(sub { $cluster->sql('n1', 'SELECT verdict FROM haops.readiness') eq 'no_majority' }, 'no leader');
-like(report(qw(--format markdown)), qr/no member takes writes.*no leader was asked/s, 'an outage is its first finding');
+like(report(qw(--format markdown)), qr/no member accepts writes.*the leader was not queried/s,
+	'an outage is its first finding');
 done_testing();

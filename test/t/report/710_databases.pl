@@ -23,7 +23,8 @@ $shop->do('ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO app');
 
 subtest 'install-extension' => sub {
 	like(command('report'), qr/^1.*run CREATE EXTENSION pg_haops/s, 'the report asks for it');
-	like(command('install-extension'), qr/^1.*shop: installed.*database feed: .*everything.*failed: 1/s,
+	like(command('install-extension'),
+		qr/^1.*shop: installed.*database feed: .*everything.*could not install the extension in 1 database/s,
 		'it goes on after a database that fails');
 	$shop->do(qq{CREATE DATABASE "$odd"});
 	like(psql($odd, 'TABLE haops.slow_statements'), qr/^0\|.*\|\z/s, 'a new database has both extensions');

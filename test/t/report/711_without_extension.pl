@@ -166,7 +166,7 @@ subtest 'the report' => sub {
 		'pg_monitor is enough');
 	sql('user=app dbname=shop', 'REVOKE CONNECT ON DATABASE shop FROM PUBLIC');
 	like(join('|', $server->run(qw(pg_haops report --format json --data), $server->data('n1'))),
-		qr/shop is not checked: .*permission denied for database shop/, 'but it needs CONNECT');
+		qr/could not check database shop: .*permission denied for database shop/, 'but it needs CONNECT');
 };
 
 subtest 'the report of several databases' => sub {
