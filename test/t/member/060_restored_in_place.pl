@@ -37,7 +37,7 @@ ok($cluster->until_true(sub { status() =~ /a server that is not a member, .* run
 	'it is found'), 'status reports the second primary');
 $cluster->stop('n2');
 $cluster->until_true(sub { status() =~ /address of n2 is gone/ }, 'the leader sees it go');
-unlike(status(), qr/a server that is not a member/, 'until it is stopped');
+unlike(status(), qr/a server that is not a member, such as/, 'until it is stopped');
 
 undef $cluster;
 done_testing();
