@@ -159,7 +159,8 @@ my %after = (
 		is(on(n1 => '. /usr/share/bash-completion/completions/pg_haops; COMP_WORDS=(pg_haops join --rep); COMP_CWORD=2;
 			_pg_haops pg_haops; echo $COMPREPLY'), "--replace\n", 'completion');
 		on(n1 => "echo 'host shop late 10.0.0.0/24 trust' >>$etc/pg_hba.conf");
-		like(on(n2 => 'pg_haops doctor'), qr/n2 lacks host shop late/, 'doctor sees a rule that only the leader has');
+		like(on(n2 => 'pg_haops doctor'), qr/n2 lacks the line host shop late/,
+			'doctor sees a rule that only the leader has');
 		on(n1 => "sed -i '\$d' $etc/pg_hba.conf");
 	},
 	'Change settings' => sub { is(sql($_, 'SHOW max_connections'), 300, "$_ has the new limit") for qw(n1 n2) },

@@ -105,7 +105,8 @@ stays_stopped($debian, "runuser -u postgres -- $bin/pg_ctl -D $n1 stop");
 survives_kill($_) for $debian, 'pg_haops-witness';
 ready('both are back');
 
-like(output("pg_haops doctor --data $n2"), qr/leaves the server down/, 'doctor reports Type=notify without Restart');
+like(output("pg_haops doctor --data $n2"), qr/would not restart the server after a switchover/,
+	'doctor reports Type=notify without Restart');
 like(output("pg_haops switchover --to n1 --data $n1"), qr/needs Restart=on-failure/, 'switchover refuses it');
 must("install -D /tmp/systemd/pg_haops-pgdg.conf $units/$pgdg.service.d/pg_haops.conf; systemctl daemon-reload");
 must("pg_haops switchover --to n1 --data $n1");

@@ -169,7 +169,7 @@ for my $name (sort keys %vendor)
 	# What waited together with more than a thousand others stands in a message as a number.
 	for my $line (split /\n/, $story->sql("SELECT d.alert_id, e.labels ->> 'thing' FROM haops.alert_notification d
 		JOIN haops_internal.alert e USING (alert_id) WHERE d.channel = '$name' AND d.state = 'merged'
-			AND d.answer LIKE '%were only counted'"))
+			AND d.answer LIKE 'not sent individually: one message reported a backlog of %'"))
 	{
 		my ($alert, $thing) = split /\|/, $line;
 		next if $told{$alert};

@@ -337,7 +337,7 @@ sub allow_needed_clones
 	for my $name ($cluster->names)
 	{
 		open(my $file, '<', $cluster->state_file($name, 'needs_clone')) or next;
-		my ($why) = (<$file> // '') =~ /(.* that no rewind repairs .*)/ or next;
+		my ($why) = (<$file> // '') =~ /(.* pg_rewind cannot repair .*)/ or next;
 
 		$cluster->order_sql($name, 'ALTER SYSTEM SET pg_haops.auto_clone = on', 'SELECT pg_reload_conf()');
 		next if $run->{cloned}{"$name $why"}++;

@@ -64,7 +64,8 @@ sub mix_versions
 	like($cluster->command('n1', 'upgrade'), qr/^1 .*n1 has pg_haops $old installed/s,
 		'a missing package stops it early');
 	like($cluster->command('n1', qw(restart --member n2)), qr/^0/, 'a standby restarts into the new version');
-	like($cluster->command('n1', $_), qr/mixed versions of pg_haops: n1 runs $old, n2 runs $new, w1 runs $old/,
+	like($cluster->command('n1', $_),
+		qr/mixed versions of pg_haops: n1 runs version $old, n2 runs version $new, w1 runs version $old/,
 		"$_ says so") for qw(status doctor);
 	refuses_features_of_1_1('n2', 'under an old leader');
 

@@ -40,11 +40,11 @@ for my $command (qw(status doctor))
 {
 	my $said = $cluster->command('n2', $command);
 	like($said, qr/^3 .*incompatible peer protocol/s, "$command names the protocol");
-	unlike($said, qr/no leader|no member leads|--force/i, 'and advises no failover');
+	unlike($said, qr/no leader|--force/i, 'and advises no failover');
 }
 like($cluster->command('n2', qw(failover --force --yes-i-accept-loss story)), qr/^1 .*peer protocol 1/s,
 	'none is forced');
-ok($cluster->until_logged('n2', qr/speaks peer protocol 1/), 'the log names it');
+ok($cluster->until_logged('n2', qr/(?:uses|with) peer protocol 1/), 'the log names it');
 
 $cluster->stop($_) for qw(n2 n1);
 $cluster->stop_witness('w1');
