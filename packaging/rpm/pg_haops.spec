@@ -24,7 +24,7 @@ Requires:       %{sname} >= %{version}-%{release}
 
 %description
 pg_haops makes streaming replication highly available from inside the server.
-This package holds the extension for PostgreSQL %{pgmajorversion}.
+This package contains the extension for PostgreSQL %{pgmajorversion}.
 
 %package -n %{sname}
 Summary:        The pg_haops program and witness
@@ -32,7 +32,7 @@ Requires(pre):  shadow-utils
 Suggests:       iproute iputils sudo
 
 %description -n %{sname}
-The program pg_haops and the virtual IP script. This is all that a witness needs.
+The pg_haops program and the virtual IP script. A witness needs only this package.
 
 %prep
 %setup -q -n %{sname}-%{version}
