@@ -35,7 +35,8 @@ sql('CREATE EXTENSION pg_haops; ALTER ROLE CURRENT_USER SET search_path = nowher
 my @short = ('--clients', '1,4', qw(--seconds 1 --repeat 3));
 my $said = bench(@short, '--output', "$dir/first.json");
 note($said);
-like($said, qr/^ +4 +\d+ +\d+ - +\d+ .*#.* n2: .*knee/ms, 'a table, the lags and the knee');
+like($said, qr/^ +4 +\d+ +\d+ - +\d+ .*#.* n2: .*throughput (?:levels|did not level) off/ms,
+	'a table, the lags and the knee');
 my $step = decode_json(HaBackup::read_file("$dir/first.json"))->{steps}[0];
 ok(@{ $step->{runs_tps} } == 3 && $step->{p50_ms} < $step->{p99_ms} && $step->{tps} < 2000 / $step->{p50_ms},
 	'throughput and latency agree') or diag(explain($step));
@@ -54,7 +55,7 @@ HaBackup::write_file("$dir/uneven.sql", 'SELECT pg_sleep(CASE :client_id WHEN 0 
 bench(@short, '--script', "$dir/even.sql", '--output', "$dir/even.json");
 like(bench(@short, '--script', "$dir/uneven.sql", '--baseline', "$dir/even.json"),
 	qr/^it differs by step.*^with \d clients: [-+]\d\d/ms, 'a gain at one step hides no loss at another');
-like(bench(qw(--clients 3 --baseline), "$dir/first.json"), qr/no result of a test with these steps/,
+like(bench(qw(--clients 3 --baseline), "$dir/first.json"), qr/not the result of a test with the same --clients/,
 	'of like with like');
 HaBackup::write_file("$dir/bad.sql", 'SELECT 1 / 0');
 like(bench(qw(--clients 1 --seconds 1 --repeat 1 --script), "$dir/bad.sql"), qr/is invalid: .*division by zero/,
@@ -79,33 +80,33 @@ HaBackup::write_file("$dir/false/sysbench",
 	"#!/bin/sh\necho ' transactions: 100 (50.0 per sec.)'; echo ' queries: 1500'\n");
 chmod 0755, "$dir/false/sysbench";
 like(join('', $cluster->run('env', "PATH=$dir/false:$ENV{PATH}", @bench, @once, '--sysbench')),
-	qr/15.0 statements a tr/,
+	qr/15.0 statements per tr/,
 	'transactions that are not whole');
 
 # ---- Guards ----
 
-like(bench(qw(--clients 500)), qr/room for \d+ clients/, 'too many clients');
+like(bench(qw(--clients 500)), qr/free connections for only \d+ clients/, 'too many clients');
 my $other = $cluster->session('n1');
 $other->do('BEGIN');
-like(bench(@long), qr/works in the database postgres/, 'others work');
+like(bench(@long), qr/is active in database postgres/, 'others work');
 $other->close;
 sql('CREATE DATABASE shop');
 my $visited = $cluster->spawn('visited', @bench, @long);
 $cluster->until_logged('visited', qr/run 1 of/);
 $cluster->until_true(sub {
 		$cluster->run_ok(qw(psql -X -d shop -c SELECT -h), $dir, '-p', $cluster->node('n1')->{port});
-		$cluster->log_of('visited') =~ /keep connecting to another database|works in the database shop/;
+		$cluster->log_of('visited') =~ /keep connecting to another database|is active in database shop/;
 	}, 'it notices');
 like(end_of('visited', $visited), qr/^3 /, 'a client that connects for each request');
 unlike(bench(qw(--standby --clients 1 --seconds 18 --repeat 1)), qr/keep connecting/, 'the members are none');
 sql('DROP DATABASE shop');
 sql('CREATE DATABASE haops_bench');
-like(bench(@long), qr/not ours/, 'a database of that name');
+like(bench(@long), qr/was not created by pg_haops bench/, 'a database of that name');
 is(left(), 1, 'stays');
 sql('DROP DATABASE haops_bench');
 
 my $pid = begin('first', @long);
-like(bench(@long, '--force'), qr/another load test runs/, 'one at a time');
+like(bench(@long, '--force'), qr/another load test is in progress/, 'one at a time');
 kill 'KILL', $pid;
 waitpid $pid, 0;
 $cluster->until_true(sub { sql("SELECT count(*) FROM pg_stat_activity WHERE application_name ~ 'bench'") == 0 },
@@ -147,7 +148,7 @@ my $archiving = HaOps->new(nodes => 1,
 $archiving->sql('n1', $_) for 'CREATE EXTENSION pg_haops', 'SELECT pg_switch_wal()';
 utime 1e9, 1e9, glob($archiving->data('n1') . '/pg_wal/archive_status/*.ready');
 like(join('', $archiving->run(@bench[ 0 .. 6 ], $archiving->dir, '--port', $archiving->node('n1')->{port}, @once)),
-	qr/error: the archive fails or hangs/, 'an archive that hangs');
+	qr/error: WAL archiving is failing or stuck/, 'an archive that hangs');
 $archiving->kill_postmaster('n1');
 
 $cluster->run_ok(qw(pg_haops sync 1 --data), $cluster->data('n2'));
@@ -156,7 +157,7 @@ $cluster->pass_time(2);
 $cluster->kill_postmaster('n1');
 $said = end_of('failover', $pid);
 note($said);
-like($said, qr/^3 .*is invalid.*in second [\d.]+ of the run; writes were taken again after \d\.\d+ s.*lost: 0$/ms,
+like($said, qr/^3 .*is invalid.*unavailable [\d.]+ s into the run; writes resumed after \d\.\d+ s.*lost: 0$/ms,
 	'a failover makes the run invalid, and is measured');
 is(left(), 0, 'and the new leader is left clean');
 
@@ -183,7 +184,7 @@ $leader = $cluster->until_writable;
 $cluster->until_streaming($_, $leader) for $cluster->others($leader);
 $pid = begin('silent', @long);
 $cluster->freeze($leader);
-$cluster->until_logged('silent', qr/writes were taken again/);
+$cluster->until_logged('silent', qr/writes resumed/);
 $cluster->thaw($leader);
-like(end_of('silent', $pid), qr/taken again after [12]?\d\.\d+ s/, 'a leader that falls silent is noticed');
+like(end_of('silent', $pid), qr/writes resumed after [12]?\d\.\d+ s/, 'a leader that falls silent is noticed');
 done_testing();

@@ -29,7 +29,7 @@ subtest doctor => sub {
 	my $logged = length $cluster->log_of('n2');
 
 	ok(rmdir($trials), 'the restart has tried a start of the server');
-	like(command('doctor'), qr/has the settings and the login rules of/, 'it compares the members');
+	like(command('doctor'), qr/has the same settings and login rules as/, 'it compares the members');
 	ok(!-e $trials, 'reading pg_settings tries no start');
 	my $logins = () = substr($cluster->log_of('n2'), $logged) =~ /database=postgres application_name=pg_haops SSL/g;
 	is($logins, 1, 'its queries share one login');

@@ -27,7 +27,7 @@ sub all_well { return pg_haops('status', '--wait', 60, '--data', $cluster->data(
 my ($status, $out, $err) = all_well();
 is($status, 0, 'status: all is well') or diag "$out$err";
 like($out, qr/n1 leads, lease \d+ ms; asynchronous/, 'status: names the leader and the mode');
-like($out, qr/^ready: .* to n2$/m, 'status: who would take over');
+like($out, qr/^ready: .*; n2 would take over$/m, 'status: who would take over');
 
 my $view = status_of('n2');
 is($view->{role}, 'follower', 'status --json: what the asked member is');
@@ -64,7 +64,7 @@ is($cluster->sql('n1', 'SELECT count(*) FROM pg_hba_file_rules WHERE error IS NO
 ($status, $out) = pg_haops('doctor', '--data', $cluster->data('n2'));
 is($status, 0, 'doctor: nothing would prevent a failover') or diag $out;
 unlike($out, qr/^BAD/m, 'doctor: nothing is bad');
-like($out, qr/all that answer reach each other, both ways/, 'doctor: reach');
+like($out, qr/all running members can connect to each other/, 'doctor: reach');
 ($status, $out) = pg_haops('doctor', '--json', '--data', $cluster->data('n1'));
 ok(eval { @{ JSON::PP::decode_json($out)->{findings} } > 8 }, 'doctor --json: findings');
 
@@ -77,9 +77,9 @@ like($out, qr/^n2 leads now, in term \d+, after \d+ ms$/, 'switchover: says who 
 $cluster->sql('n2', 'INSERT INTO t VALUES (2)');
 ($status, $out, $err) = pg_haops('switchover', '--data', $cluster->data('n1'), '--to', 'n2');
 is($status, 1, 'switchover: to the leader');
-like($err, qr/error: n2 leads already/, 'switchover: says so');
+like($err, qr/error: n2 is already the leader/, 'switchover: says so');
 ($status, $out, $err) = pg_haops('switchover', '--data', $cluster->data('n1'), '--to', 'n9');
-like($err, qr/no member is called "n9"; there are n1, w1, n2|no member is called "n9"; there are n1, n2, w1/,
+like($err, qr/no member is called "n9"; the members are (?:n1, w1, n2|n1, n2, w1)/,
 	'switchover: to nobody');
 is((all_well())[0], 0, 'switchover: the old leader follows, by itself');
 is($cluster->sql('n1', 'SELECT count(*) FROM t'), '2', 'switchover: with the same rows');
@@ -101,18 +101,19 @@ is($view->{told_by}, 'n2', 'status --json: another one tells');
 $cluster->until_true(sub { !status_of('n1')->{ready} }, 'the next failure would not fail over');
 ($status, $out) = pg_haops('doctor', '--data', $cluster->data('n1'));
 is($status, 3, 'doctor: a server that is down is bad');
-like($out, qr/^BAD\s+the server of this member does not run\n\s+-> start it;/m, 'doctor: and what to do');
+like($out, qr/^BAD\s+the server of this member is not running\n\s+-> start the server;/m, 'doctor: and what to do');
 
 # ---- leave, and come back by --adopt ----
 
 ($status, $out, $err) = pg_haops('leave', '--data', $cluster->data('n2'));
 is($status, 1, 'leave: the leader stays');
-like($err, qr/n2 leads\n.*hint: change the leader first/, 'leave: and is told what to do');
+like($err, qr/cannot remove n2, because it is the leader\n.*hint: run pg_haops switchover first/,
+	'leave: and is told what to do');
 $cluster->start('n1');
 is((all_well())[0], 0, 'n1 is back');
 ($status, $out, $err) = pg_haops('leave', '--data', $cluster->data('n1'));
 is($status, 0, 'leave: done') or diag $err;
-like($out, qr/^n1 is no member of the cluster any more$/m, 'leave: says so');
+like($out, qr/^n1 is no longer a member of the cluster$/m, 'leave: says so');
 $cluster->until_true(sub { !members(status_of('n2'))->{n1} }, 'n1 is gone');
 $cluster->stop('n1');
 ($status, $out, $err) = pg_haops('join', '--adopt', '--data', $cluster->data('n1'), '--name', 'n1', '--key', $key,

@@ -46,10 +46,10 @@ sub create
 
 # ---- The command line ----
 
-refused('no such option', 2, '"--nonsense" is not understood', undef, 'status', '--nonsense');
-refused('no member named', 2, 'no member is named', undef, 'status');
-refused('an option twice', 2, '--name was given twice', undef, create(), '--name', 'x2');
-refused('something missing', 2, 'are needed', undef, qw(join --data), "$dir/x1");
+refused('no such option', 2, 'unrecognized argument "--nonsense"', undef, 'status', '--nonsense');
+refused('no member named', 2, 'no data directory specified', undef, 'status');
+refused('an option twice', 2, '--name was specified twice', undef, create(), '--name', 'x2');
+refused('something missing', 2, 'are required', undef, qw(join --data), "$dir/x1");
 refused("name \"$_\"", 2, 'is not a valid name', "$dir/x1", create(name => $_), '--initdb')
   for '', '-x', 'a b', 'ä', "a'b", '../x', 'x' x 32;
 refused("cluster \"$_\"", 2, 'is not a valid name', "$dir/x1", create(cluster => $_), '--initdb')
@@ -60,19 +60,21 @@ refused("address \"$_\"", 2, 'is not a valid address', "$dir/x1", create(address
 refused("peer \"$_\"", 2, 'is not a valid address', "$dir/x1", create(peer => $_), '--initdb')
   for '', '127.0.0.1:-1';
 refused('a long host name', 2, 'more than 63 characters', "$dir/x1", create(address => 'db.' x 21 . 'x'), '--initdb');
-refused('one port for two', 1, 'name the same port', "$dir/x1", create(peer => "127.0.0.1:$free_port"), '--initdb');
-refused("setting \"$_\"", 2, 'is no setting', "$dir/x1", create(), '--initdb', '--set', $_)
+refused('one port for two', 1, 'must use different ports', "$dir/x1", create(peer => "127.0.0.1:$free_port"),
+	'--initdb');
+refused("setting \"$_\"", 2, 'invalid setting', "$dir/x1", create(), '--initdb', '--set', $_)
   for 'x', '=1', 'a b=1', "work_mem=1\nport=1";
 refused("sync \"$_\"", 2, 'is not a number', "$dir/x1", create(), '--initdb', '--sync', $_) for '-1', 'x', '99';
-refused('programs that are not there', 1, 'no program postgres', "$dir/x1", create(), '--initdb', '--programs', '/tmp');
+refused('programs that are not there', 1, 'could not find program "postgres"', "$dir/x1", create(), '--initdb',
+	'--programs', '/tmp');
 
 # ---- Data directories ----
 
-refused('no directory', 1, 'there is no directory', "$dir/x1", create());
+refused('no directory', 1, 'directory ".*" does not exist', "$dir/x1", create());
 refused('a member already', 1, 'is already a member', undef, create(data => $cluster->data('n1')));
 refused('not empty', 1, 'is not empty', undef, create(data => $cluster->data('n2')), '--initdb');
 mkdir "$dir/empty";
-refused('no data directory', 1, 'has no PG_VERSION', "$dir/empty", create(data => "$dir/empty"));
+refused('no data directory', 1, 'PG_VERSION is missing', "$dir/empty", create(data => "$dir/empty"));
 
 # A server of its own, outside of the cluster.
 $cluster->run_ok('initdb', '-D', "$dir/x1", '-k', '--auth-local=trust', '--auth-host=scram-sha-256');
@@ -80,18 +82,19 @@ open(my $conf, '>>', "$dir/x1/postgresql.conf") or die $!;
 print $conf "unix_socket_directories = '$dir'\n";
 close $conf;
 $cluster->run_ok('pg_ctl', '-D', "$dir/x1", '-l', "$dir/x1.log", '-o', "-p $free_port", '-w', 'start');
-refused('a server that runs', 1, 'a server .process \d+. runs', undef, create());
+refused('a server that runs', 1, 'a server .process \d+. is running', undef, create());
 $cluster->run_ok('psql', '-X', '-h', $dir, '-p', $free_port, '-d', 'postgres', '-c',
 	"ALTER SYSTEM SET port = $free_port");
 $cluster->run_ok('pg_ctl', '-D', "$dir/x1", '-m', 'immediate', '-w', 'stop');
 refused('not shut down', 1, 'was not shut down cleanly', "$dir/x1", create());
 $cluster->run_ok('pg_ctl', '-D', "$dir/x1", '-l', "$dir/x1.log", '-w', 'start');
 $cluster->run_ok('pg_ctl', '-D', "$dir/x1", '-m', 'fast', '-w', 'stop');
-like(($cluster->run('pg_haops', create(), '--dry-run'))[2], qr/move from postgresql.auto.conf to postgresql.conf: port/,
+like(($cluster->run('pg_haops', create(), '--dry-run'))[2],
+	qr/moving these settings from postgresql.auto.conf to postgresql.conf: port/,
 	'a setting that would override the cluster is moved');
 unlink "$dir/x1/postgresql.auto.conf";
-refused('a setting that can not be', 1, 'fsync is "off"', undef, create_with("fsync = off\n"));
-refused('a configuration with a mistake', 1, 'postgres ended with exit code', undef, create_with("work_mem = blue\n"));
+refused('a setting that can not be', 1, 'fsync must be on, but is "off"', undef, create_with("fsync = off\n"));
+refused('a configuration with a mistake', 1, 'postgres exited with code', undef, create_with("work_mem = blue\n"));
 
 # Appends to the configuration for one command.
 sub create_with
@@ -129,7 +132,7 @@ refused('a key with other letters', 1, 'the key file', undef, 'status', '--throu
 	write_key('letters', 'xy' x 32 . "\n", 0600));
 symlink $key, "$dir/link";
 refused('a key through a link', 1, 'the key file', undef, 'status', '--through', $through, '--key', "$dir/link");
-refused('the key of another cluster', 1, 'the key is another', undef, 'status', '--through', $through, '--key',
+refused('the key of another cluster', 1, 'uses a different key', undef, 'status', '--through', $through, '--key',
 	write_key('foreign', "$digits\n", 0600));
 refused('nobody listens', 1, 'Connection refused', undef, 'status', '--timeout', 2, '--through', "127.0.0.1:$free_peer",
 	'--key', $key);
@@ -146,17 +149,18 @@ sub join_words
 	return ('join', (map { ("--$_", $options{$_}) } sort keys %options));
 }
 
-refused('the wrong key', 1, 'the key is another', "$dir/n3", join_words(key => "$dir/foreign"));
-refused('a name that is taken', 1, 'the name "n2" is taken', "$dir/n3", join_words(name => 'n2'));
-refused('a name like another', 1, 'differs from n2 only in case', "$dir/n3", join_words(name => 'N2'));
-refused('a peer address that is taken', 1, 'is that of n2', "$dir/n3",
+refused('the wrong key', 1, 'uses a different key', "$dir/n3", join_words(key => "$dir/foreign"));
+refused('a name that is taken', 1, 'the name "n2" conflicts with member n2', "$dir/n3", join_words(name => 'n2'));
+refused('a name like another', 1, 'conflicts with member n2: names must differ in more than case', "$dir/n3",
+	join_words(name => 'N2'));
+refused('a peer address that is taken', 1, 'is already used by member n2', "$dir/n3",
 	join_words(peer => '127.0.0.1:' . $cluster->node('n2')->{peer}));
-refused('an address that is taken', 1, 'is that of n1', "$dir/n3",
+refused('an address that is taken', 1, 'is already used by member n1', "$dir/n3",
 	join_words(address => '127.0.0.1:' . $cluster->node('n1')->{port}));
 refused('a configuration that is not there', 1, 'there is no postgresql.conf in', "$dir/n3",
 	join_words(config => "$dir/empty"));
 refused('a directory that is not empty', 1, 'is not empty', "$dir/x1", join_words(data => "$dir/x1"));
-refused('a stranger to be adopted', 1, 'is of another PostgreSQL system', "$dir/x1",
+refused('a stranger to be adopted', 1, 'has a different database system identifier', "$dir/x1",
 	join_words(data => "$dir/x1"), '--adopt');
 
 # No SQL connection to the leader: nobody is added, nothing is copied.
@@ -182,7 +186,7 @@ is(join(',', map { $_->{name} } @{ $cluster->status('n1')->{members} }), 'n1,n2,
 # A copied data directory is no member's (R2).
 $cluster->stop('n2');
 $cluster->run_ok('cp', '-a', $cluster->data('n2'), "$dir/copy");
-refused('a copied directory', 1, 'copy|made elsewhere', "$dir/copy", 'status', '--data', "$dir/copy");
+refused('a copied directory', 1, 'was copied from another member', "$dir/copy", 'status', '--data', "$dir/copy");
 my $state = $cluster->data('n2') . '/pg_haops/pgsql_tmp/state';
 File::Copy::copy($state, "$dir/state.kept");
 truncate $state, 100;
@@ -204,10 +208,10 @@ is($cluster->sql('n1', 'SELECT 1'), '1', 'and serves');
 
 # ---- rejoin and failover ----
 
-refused('rejoin of a server that runs', 1, 'in use|another process|still works', undef,
+refused('rejoin of a server that runs', 1, 'in use|another process|is still running in', undef,
 	'rejoin', '--clone', '--data', $cluster->data('n2'));
-refused('a failover without --force', 2, 'needs --force', undef, 'failover', '--data', $cluster->data('n2'));
-refused('a failover while there is a leader', 1, 'is the leader: nothing has to be forced', undef,
+refused('a failover without --force', 2, 'requires --force', undef, 'failover', '--data', $cluster->data('n2'));
+refused('a failover while there is a leader', 1, 'is the leader: a forced failover is not needed', undef,
 	'failover', '--force', '--data',
 	$cluster->data('n2'), '--yes-i-accept-loss', 'story');
 
@@ -217,7 +221,7 @@ my $occupier = IO::Socket::INET->new(LocalAddr => '127.0.0.1', LocalPort => $fre
 my $began = time;
 refused('a port that is taken', 1, 'port \d+ is already in use', undef, join_words(), '--start');
 close $occupier;
-refused('a server that ends', 1, 'has ended: FATAL: .*nowhere', undef, join_words(),
+refused('a server that ends', 1, 'exited after it was started: FATAL: .*nowhere', undef, join_words(),
 	qw(--set unix_socket_directories=/nowhere --start));
 cmp_ok(time - $began, '<', 60, 'and does not wait for a server that is gone');
 

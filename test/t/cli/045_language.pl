@@ -46,7 +46,8 @@ ok($cluster->until_true(sub { $cluster->sql('n1', "SELECT count(*) FROM ($refuse
 my $port = HaOps::free_port();
 like(($cluster->run('pg_haops', 'create', '--data', "$locales/taken", '--name', 'n1', '--cluster', 'story', '--address',
 		"127.0.0.1:$port", '--peer', '127.0.0.1:' . HaOps::free_port(), '--initdb', '--set', "port=$port",
-		'--set', 'unix_socket_directories=/nowhere', '--start'))[2], qr/has ended: .*nowhere.*\(log: /,
+		'--set', 'unix_socket_directories=/nowhere', '--start'))[2],
+		qr/exited after it was started: .*nowhere.*\(log: /,
 	'create --start: the reason of a server that ended is told');
 undef $cluster;
 

@@ -52,7 +52,8 @@ for my $try ([ 'a state directory', sub { $cluster->run(witness_at('/tmp', 'w2')
 	like(($try->[1]->())[2], qr{"/tmp" belongs to another account}, "$try->[0] is refused");
 }
 put(open_directory("$dir/config") . "/$_", '') for 'postgresql.conf';
-like((join_at("$dir/n2", '--config', "$dir/config"))[2], qr/everybody may write to/, 'nor is his configuration taken');
+like((join_at("$dir/n2", '--config', "$dir/config"))[2], qr/is writable by all users/,
+	'nor is his configuration taken');
 is(scalar @{ $cluster->status('n1')->{members} }, 2, 'before any member was added');
 
 open_directory("$dir/open");
@@ -65,7 +66,8 @@ symlink($cluster->data('n1'), "$dir/link") or die $!;
 is($cluster->sql_or_error('n1', "ALTER SYSTEM SET pg_haops.channel_directory = '$dir/link/not/yet'"), undef,
 	'secrets do not get into backups by a link and a directory that is made later');
 $cluster->sql_or_error('n1', 'CREATE ROLE haops_worker LOGIN; CREATE EXTENSION pg_haops');
-like($cluster->{error}, qr/can use the role haops_worker/, 'a role that somebody has made beforehand gets no rights');
+like($cluster->{error}, qr/can use the privileges of the internal role haops_worker/,
+	'a role that somebody has made beforehand gets no rights');
 
 undef $cluster;
 done_testing();

@@ -65,20 +65,24 @@ like(join_as('n3', '--config', $cluster->data('n2') . '/..', '--replace'), qr/no
 for my $line ("data_directory = '$dir/n2'", "hba_file = '$dir/n2/pg_hba.conf'")
 {
 	HaBackup::write_file("$etc/postgresql.conf", "$own$line\n");
-	like(join_as('n3', '--config', $etc, '--replace'), qr/is that this server's configuration/, "nor another's");
+	like(join_as('n3', '--config', $etc, '--replace'), qr/check that this is the server's configuration/,
+		"nor another's");
 }
 HaBackup::write_file("$etc/postgresql.conf", $own);
 append($conf, "lc_time = 'xx_NOWHERE'\n");
-like(join_as('n3', '--config', $etc, '--replace'), qr/back in its place.*xx_NOWHERE/s, 'a join that fails says why');
+like(join_as('n3', '--config', $etc, '--replace'), qr/back to its original location.*xx_NOWHERE/s,
+	'a join that fails says why');
 is(HaBackup::read_file("$etc/postgresql.conf") . join('', glob "$etc/*-join $dir/*-join"), $own, 'and leaves nothing');
 HaBackup::write_file($conf, HaBackup::read_file($conf) =~ s/^lc_time = 'xx.*//mr);
-like(join_as('n3', '--config', $etc, '--replace', '--start'), qr/work_mem is not set in this file.*follows the leader/s,
+like(join_as('n3', '--config', $etc, '--replace', '--start'),
+	qr/commented out work_mem, which the leader's files do not set.*is replicating from the leader/s,
 	'the next one says what it changes');
 like(HaBackup::read_file("$etc/pg_hba.conf"), qr/^host "all" "a b",c .* ldapbasedn="cn= " ldapbindpasswd=hush$/m,
 	'rules keep their quotes');
 like(told(qw(config diff)), qr/no difference/, 'nothing differs');
 $cluster->run_ok('pg_basebackup', '-N', '-c', 'fast', '-h', $dir, '-p', $cluster->node('n1')->{port}, '-D', "$dir/bk");
-like(said('uninstall', '--data', "$dir/bk", '--config', $etc), qr/that of another server/, "a copy leaves n3's files");
+like(said('uninstall', '--data', "$dir/bk", '--config', $etc), qr/belongs to another server/,
+	"a copy leaves n3's files");
 $cluster->run_ok('sh', '-c', "pg_ctl -D $etc stop && pg_ctl -D $etc -o '-c lock_timeout=7s --cursor-tuple-fraction=1'"
 	  . " -l $dir/n3.log start");
 told(qw(status --wait 60));
@@ -92,14 +96,14 @@ for my $start ('pg_ctl -D etc', "PGDATA=$etc pg_ctl")
 $cluster->sql('n3', "ALTER SYSTEM SET work_mem = '5MB'");
 HaBackup::write_file("$etc/pg_hba.conf", HaBackup::read_file("$etc/pg_hba.conf") =~ s/hush/other/r);
 my $diff = told(qw(config diff));
-like($diff, qr/n3 has work_mem = '5MB'.*n3 lacks host "all"/s, 'differences are found');
+like($diff, qr/n3 has work_mem = '5MB'.*n3 lacks the line host "all"/s, 'differences are found');
 unlike($diff . told(qw(config show)) . told('doctor'), qr/hush/, 'and no password is shown');
 is($cluster->sql('n1', 'SHOW pg_haops.shown_hba'), '', 'other roles see no file');
 
 # ---- Rules, events, switchover ----
 
 like(told(qw(priority n3 0)), qr/never leads/, 'priority');
-like(told(qw(switchover --dry-run --to n3)), qr/n3 may not lead/, 'a dry run refuses');
+like(told(qw(switchover --dry-run --to n3)), qr/n3 cannot become the leader/, 'a dry run refuses');
 $cluster->until_true(sub { told(qw(switchover --dry-run)) =~ /n2 would take over from n1/ }, 'or names the heir');
 is($cluster->leader, 'n1', 'and changes nothing');
 like(told(qw(sync 1 --at-least 1)), qr/commits wait for 1/, 'sync');
@@ -107,7 +111,7 @@ isnt($cluster->sql('n1', 'SHOW synchronous_standby_names'), '', 'is in force whe
 told(qw(sync 0));
 like(told(qw(events --since 1h)), qr/request: .*priority/, 'events');
 is(told(qw(events --since), '2999-01-01 00:00'), '', 'since a time');
-like(told(qw(switchover --at), '2020-01-01 00:00'), qr/is over/, 'a time in the past is refused');
+like(told(qw(switchover --at), '2020-01-01 00:00'), qr/is in the past/, 'a time in the past is refused');
 my $at = time + 3;
 like(told(qw(switchover --at), strftime('%F %TZ', gmtime $at)), qr/n2 leads now/, 'a switchover at a time');
 cmp_ok(time, '>=', $at, 'and not before');
@@ -115,9 +119,9 @@ cmp_ok(time, '>=', $at, 'and not before');
 # ---- uninstall ----
 
 $cluster->until_streaming('n1', 'n2');
-like(told('uninstall'), qr/stop it first/, 'not while it runs');
+like(told('uninstall'), qr/stop the server first/, 'not while it runs');
 $cluster->stop('n1');
-like(told('uninstall'), qr/one of 3 members/, 'nor of a member that the cluster counts on');
+like(told('uninstall'), qr/a cluster of 3 members/, 'nor of a member that the cluster counts on');
 $cluster->run_ok('pg_basebackup', '-h', $dir, '-p', $cluster->node('n2')->{port}, '-c', 'fast', '-D', "$dir/copy");
 append("$dir/copy/postgresql.conf", "include 'archive.conf'\nsynchronous_standby_names = 'old'\n");
 HaBackup::write_file("$dir/copy/archive.conf", "pg_haops.archive_command = 'true %p'\narchive_library = 'pg_haops'\n");

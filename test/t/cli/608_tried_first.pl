@@ -31,11 +31,11 @@ like(created('127.0.0.1'), qr/haops_replicator owns objects/, 'nor one that may 
 with_sql('DROP SCHEMA planted');
 my $rules = HaBackup::read_file("$data/pg_hba.conf");
 HaBackup::write_file("$data/pg_hba.conf", "# old\n\nhostssl all all all trust\n$rules");
-like(created('127.0.0.1'), qr/line 3 of pg_hba.conf would change who can log in/, 'a rule that TLS wakes');
+like(created('127.0.0.1'), qr/would change who can log in through line 3 of pg_hba.conf/, 'a rule that TLS wakes');
 HaBackup::write_file("$data/pg_hba.conf", $rules);
-like(created('192.0.2.1', '--start'), qr/can't be listened on/, 'an address of another machine');
+like(created('192.0.2.1', '--start'), qr/could not listen on/, 'an address of another machine');
 like(created('127.0.0.1', '--set', 'ssl_ca_file=gone.crt'), qr/would not start.*gone.crt/s, 'a setting that TLS wakes');
-like(created('127.0.0.1', '--start'), qr/leads and takes writes/, 'nothing of that stands in the way');
+like(created('127.0.0.1', '--start'), qr/is the leader and accepts writes/, 'nothing of that stands in the way');
 $cluster->stop('n1');
 
 # A copy names the same state directory, when that lies outside.
@@ -48,9 +48,9 @@ $cluster->start('n1');
 $cluster->until_true(sub { eval { $cluster->sql('n1', 'SELECT 1 WHERE NOT pg_is_in_recovery()') } }, 'it leads');
 $cluster->run_ok('pg_basebackup', '-h', $dir, '-p', $cluster->node('n1')->{port}, '-c', 'fast', '-D', "$dir/twin");
 $cluster->stop('n1');
-like(($cluster->run('timeout', 20, 'postgres', '-D', "$dir/twin"))[2], qr/is that of "\Q$data\E"/,
+like(($cluster->run('timeout', 20, 'postgres', '-D', "$dir/twin"))[2], qr/belongs to the data directory "\Q$data\E"/,
 	'a copy does not start as the member');
-like(told('uninstall', '--data', "$dir/twin"), qr/is that of/, 'and is not taken for it');
+like(told('uninstall', '--data', "$dir/twin"), qr/belongs to the data directory/, 'and is not taken for it');
 
 $cluster = HaOps->new(nodes => 2, witnesses => 1, options => $HaBackup::QUICK);
 ($dir, $data) = ($cluster->dir, $cluster->data('n1'));
@@ -68,10 +68,11 @@ like(on_n1(@$_), qr/would not start again: .*superuser_reserved/, "settings that
 $cluster->sql($_, 'ALTER SYSTEM RESET superuser_reserved_connections') for qw(n1 n2);
 
 like(on_n1(qw(config set wal_sender_timeout=30)), qr/means milliseconds/, 'a timeout that ends all replication');
-like(on_n1(qw(config set archive_library=pg_haops)), qr/nothing would be archived/, 'a library without its command');
+like(on_n1(qw(config set archive_library=pg_haops)), qr/no WAL would be archived/, 'a library without its command');
 on_n1(qw(config set work_mem=5MB));
 rename "$data/pg_haops.conf", "$dir/lost.conf";
-like(on_n1(qw(config set work_mem=6MB)), qr/n2 has version 1 .* the leader none/, 'a lost file wipes no settings');
+like(on_n1(qw(config set work_mem=6MB)), qr/n2 has version 1 .* the leader has no settings file/,
+	'a lost file wipes no settings');
 rename "$dir/lost.conf", "$data/pg_haops.conf";
 my $later = $cluster->spawn('later', qw(pg_haops drill --fault switchover --data), $data,
 	'--at', '2099-01-01 02:00');
@@ -80,7 +81,7 @@ kill 'HUP', $later;
 waitpid $later, 0;
 is($? & 127, 1, 'a terminal that closes cancels what was planned there');
 chmod 0500, $cluster->data('n2') . '/pg_wal';
-ok($cluster->until_true(sub { on_n1('status') =~ /can't make files in pg_wal.*NOT ready/s }, 'it is found'),
+ok($cluster->until_true(sub { on_n1('status') =~ /pg_wal is not writable.*NOT ready/s }, 'it is found'),
 	'a standby that could not be promoted is not ready');
 chmod 0700, $cluster->data('n2') . '/pg_wal';
 like(on_n1(qw(status --wide --wait 60)), qr/priority.* 100 .*^ready/ms, 'until it could');
@@ -109,7 +110,8 @@ is(as_member('n2', "SET haops_trial.logins = '$logins'; SHOW pg_haops.shown_refu
 
 # More slots than configured: pg_haops holds the limit, and a raise is pending all the same.
 $cluster->sql('n2', "SELECT pg_create_physical_replication_slot('s' || i) FROM generate_series(1, 12) i");
-like(on_n1(qw(config set max_replication_slots=10)), qr/at least, for their slots/, 'no limit below what is there');
+like(on_n1(qw(config set max_replication_slots=10)), qr/at least \d+, the number of existing slots/,
+	'no limit below what is there');
 $cluster->sql('n2', $_) for 'ALTER SYSTEM SET max_replication_slots = 10', 'ALTER SYSTEM SET max_connections = 25';
 $cluster->stop('n2');
 $cluster->start('n2');
@@ -153,5 +155,5 @@ like(HaBackup::read_file($conf), qr/^recovery_target_name/m, 'keeps the target o
 is($cluster->run_ok('postgres', '-D', "$dir/copy", '-C', 'shared_preload_libraries'), "pg_stat_statements\n",
 	'loses the library');
 ok(!-e "$dir/copy/pg_haops_history", 'and the history');
-like(told('uninstall', '--data', "$dir/copy"), qr/no member of a cluster/, 'once');
+like(told('uninstall', '--data', "$dir/copy"), qr/neither a member of a cluster nor a copy/, 'once');
 done_testing();

@@ -33,10 +33,10 @@ run(qw(status --wait 60));
 like(told(qw(restart --member n2 --wait 30)), qr/n2 is back/, 'a relative config_file is found again');
 run(qw(status --wait 60));
 until_quiet();
-unlike(told('status'), qr/no WAL comes|NOT ready/, 'a standby that has all WAL does not miss any');
+unlike(told('status'), qr/receives no WAL|NOT ready/, 'a standby that has all WAL does not miss any');
 
 $cluster->sql('n2', "ALTER SYSTEM SET log_directory = '/gone/log'");
-like(told(qw(config set logging_collector=on)), qr/log_directory .* can't be written/, 'a log that could not be
+like(told(qw(config set logging_collector=on)), qr/could not write to log_directory/, 'a log that could not be
 	opened');
 
 # As on a machine with another C library.
@@ -45,9 +45,9 @@ $cluster->sql('n1', 'CREATE EXTENSION pg_haops; CREATE TABLE t (a int, b int); C
 $cluster->sql('n1', "CREATE DATABASE sorted TEMPLATE template0 ENCODING UTF8 LOCALE_PROVIDER icu ICU_LOCALE en
 	COLLATION_VERSION '1.0'");
 $cluster->until_true(sub { $cluster->sql('n2', "SELECT 1 FROM pg_database WHERE datname = 'sorted'") }, 'it is there');
-like(told('doctor'), qr/n2 may sort text otherwise .* sorted/, 'doctor compares the libraries with the indexes');
+like(told('doctor'), qr/collation version on n2 differs .* sorted/, 'doctor compares the libraries with the indexes');
 is($cluster->sql('n2', "SELECT count(*) FILTER (WHERE finding ~ 'same operating system'),
-	count(*) FILTER (WHERE finding ~ 'first REINDEX') FROM haops.inspect() WHERE \"check\" ~ 'collation'"),
+	count(*) FILTER (WHERE finding ~ 'first (run )?REINDEX') FROM haops.inspect() WHERE \"check\" ~ 'collation'"),
 	'1|0', 'a standby does not send the DBA to a REINDEX that may not help');
 like($cluster->sql('n1', "SELECT finding FROM haops.inspect() WHERE \"check\" = 'redundant_indexes'"),
 	qr/long query .* on a standby/, 'the drop of an index says what it does to standbys');
@@ -56,7 +56,7 @@ $cluster->until_true(sub { $cluster->sql('n2', 'SELECT count(*) = 60000 FROM t')
 $cluster->sql('n2', 'SELECT pg_wal_replay_pause()');
 $cluster->sql('n1', 'DROP INDEX t_a_b_idx; CREATE TABLE keyed (a int UNIQUE NOT NULL); CREATE TABLE whole (a int)
 	PARTITION BY LIST (a); CREATE TABLE part PARTITION OF whole DEFAULT; CREATE PUBLICATION p FOR TABLE keyed, whole');
-unlike(told(qw(report --format json)), qr/DROP INDEX|the same key as|"check" *: *"redundant_indexes"/,
+unlike(told(qw(report --format json)), qr/DROP INDEX|same key as|"check" *: *"redundant_indexes"/,
 	"a standby's old catalog gives no advice");
 is($cluster->sql('n1', "SELECT string_agg(object, ' ' ORDER BY object) FROM haops.inspect()
 	WHERE finding ~ 'UPDATE or DELETE fails'"),

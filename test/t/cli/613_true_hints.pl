@@ -22,15 +22,16 @@ $cluster->until_true(sub { $cluster->sql($reporter, 'SELECT count(*) FROM pg_loc
 	'replay waits');
 $cluster->sql($leader, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication
 	WHERE application_name = '$reporter'");
-ok($cluster->until_true(sub { told('status') =~ /^$reporter: a query holds up its replay.*\n.*when the query ends/m },
+ok($cluster->until_true(sub { told('status') =~ /^$reporter: a query blocks its WAL replay.*\n.*when the query ends/m },
 	'status'), 'a report is named');
 $report->do('COMMIT');
-unlike(told(qw(status --wait 60)), qr/holds up|not all/, 'and nothing else was needed');
+unlike(told(qw(status --wait 60)), qr/blocks its WAL replay|not all/, 'and nothing else was needed');
 
 my $postmaster = $cluster->postmaster($reporter);
 kill 'STOP', $postmaster;
 { local $HaOps::RACES = 1; told('switchover', '--to', $next) }
-ok($cluster->until_true(sub { told('status') =~ /^$reporter: its postmaster passes no reload on/m }, 'status'),
+ok($cluster->until_true(sub { told('status') =~ /^$reporter: its postmaster does not process configuration reloads/m },
+	'status'),
 	'a postmaster that hangs has overridden nothing');
 kill 'CONT', $postmaster;
 done_testing();

@@ -31,7 +31,8 @@ sub lose
 
 $cluster->sql('n1', 'CREATE TABLE t AS SELECT 1');
 $cluster->add_node('n4');
-like(replace(qw(n3 n4 --name n4)), qr/^1: .*n3 still answers/s, 'not one that lives');
+like(replace(qw(n3 n4 --name n4)), qr/^1: .*cannot replace n3, because it (?:is still running|still answers)/s,
+	'not one that lives');
 told(qw(priority n2 7));
 told(qw(tag n2 never-synchronous));
 
@@ -57,7 +58,7 @@ $cluster->run_ok('sh', '-c', qq{echo "pg_haops.web_address = '127.0.0.1:$web'" >
 	$cluster->data('n1') . '/postgresql.conf');
 $cluster->sql('n1', 'SELECT pg_reload_conf()');
 lose('n3');
-like(replace(qw(n3 n4 --name n4)), qr/^0: .*n3 is no member.*new key/s, 'another name');
+like(replace(qw(n3 n4 --name n4)), qr/^0: .*n3 is no longer a member.*new key/s, 'another name');
 is($cluster->sql('n4', 'SHOW pg_haops.web_address'), "127.0.0.4:$web", 'health checks at its own address');
 unlike(told(qw(status --wait 60)), qr/n3|NOT ready|not all/, 'all is well');
 is($cluster->sql($_, 'TABLE t'), 1, "$_ has the data") for qw(n2 n4);

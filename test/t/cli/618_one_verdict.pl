@@ -25,8 +25,8 @@ for ('wal_level = logical', 'restart_after_crash = off', "listen_addresses = '*'
 for ("listen_addresses = '127.0.0.9'", 'port = 9')
 {
 	alter('n2', "SET $_");
-	ok($cluster->until_true(sub { told('status') =~ /^3 .*^n2: .*at its next start/ms }, 'status'), "$_ is named");
-	like(told(qw(restart --member n2)), qr/^1 .*at its next start/s, 'and gets no restart');
+	ok($cluster->until_true(sub { told('status') =~ /^3 .*^n2: .*after a restart/ms }, 'status'), "$_ is named");
+	like(told(qw(restart --member n2)), qr/^1 .*after a restart/s, 'and gets no restart');
 	alter('n2', 'RESET ' . (split)[0]);
 	like(told(qw(status --wait 60)), qr/^0/, 'well again');
 }
@@ -37,6 +37,6 @@ close $conf;
 alter('n1', 'RESET port');
 $cluster->until_true(sub { $cluster->sql('n1', 'SHOW pg_haops.web_address') }, 'n1 has health checks');
 my $said = told(qw(doctor --quiet));
-like($said, qr/nobody reads now: patroni_node2$/m, 'a slot that was left behind');
-like($said, qr/n2 answers no health checks, unlike n1/, 'a standby that no proxy would find');
+like($said, qr/inactive replication slots: patroni_node2$/m, 'a slot that was left behind');
+like($said, qr/n2 does not serve health checks, but n1 does/, 'a standby that no proxy would find');
 done_testing();

@@ -20,7 +20,7 @@ close $file;
 
 my $said = join ' ', $cluster->run(qw(pg_haops join --name n2 --address 127.0.0.1 --data), $data, '--config', $config,
 	'--key', $cluster->key, '--through', $cluster->place('n1', 'peer'), '--peer', $cluster->place('n2', 'peer'));
-like($said, qr/^0 .*its port stays $n2->{port}.*unix_socket_permissions = 0700/s, 'both are said');
+like($said, qr/^0 .*this server keeps port $n2->{port}.*unix_socket_permissions = 0700/s, 'both are said');
 is(($cluster->run(qw(postgres -D), $config, '-C', $_->[0]))[1], "$_->[1]\n", $_->[0])
   for [ port => $n2->{port} ], [ unix_socket_permissions => oct 700 ];
 

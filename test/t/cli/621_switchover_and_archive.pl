@@ -45,7 +45,7 @@ told(qw(status --wait 60));
 hold();
 @files = map { segment('n2') } 1 .. 4;
 like(told(qw(switchover --timeout 2), @$_), qr/^1 .*gap.*--skip-archive/s, "not with more: @$_") for [], ['--dry-run'];
-like(told(qw(restart --rolling --timeout 2)), qr/^1 .*no member is stopped: .*gap/s, 'a rolling restart asks first');
+like(told(qw(restart --rolling --timeout 2)), qr/^1 .*no member was stopped: .*gap/s, 'a rolling restart asks first');
 like(told(qw(switchover --to n1 --skip-archive)), qr/^0/, 'unless that is meant');
 ok(all_archived(@files), 'and they come later, too');
 
@@ -65,7 +65,8 @@ ok(all_archived(@files), 'also after a crash');
 told(qw(status --wait 60));
 told(qw(config set max_files_per_process=900));
 $cluster->stop($leader eq 'n2' ? 'n3' : 'n2');
-ok($cluster->until_true(sub { told(qw(switchover --dry-run)) =~ /no majority without $leader.*max_files/ },
+ok($cluster->until_true(
+			sub { told(qw(switchover --dry-run)) =~ /$leader would restart .*max_files.*no majority remains without/ },
 		'it refuses'),
 	'a setting that may keep the old leader down');
 done_testing();

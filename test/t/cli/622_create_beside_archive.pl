@@ -15,10 +15,10 @@ sub create
 }
 
 $cluster->sql('n1', "ALTER SYSTEM SET archive_cleanup_command = 'pg_archivecleanup $archive %r'");
-like(create('--dry-run'), qr/^1 .*would empty the archive/s, 'a command that a primary ignores');
+like(create('--dry-run'), qr/^1 .*would delete WAL from the archive/s, 'a command that a primary ignores');
 $cluster->sql('n1', 'ALTER SYSTEM RESET archive_cleanup_command');
-like(create('--dry-run'), qr/^0 nothing was found.*ssl = .on./s, "and nothing else; it says what changes");
-like(create(qw(--dry-run --set restart_after_crash=off)), qr/^2 .*members need/s, 'what is given is checked, too');
+like(create('--dry-run'), qr/^0 no problems found.*ssl = .on./s, "and nothing else; it says what changes");
+like(create(qw(--dry-run --set restart_after_crash=off)), qr/^2 .*members require/s, 'what is given is checked, too');
 $cluster->stop('n1');
 $cluster->run_ok('sh', '-c', 'echo "1 0/1000000 a restore" >"$0"', "$archive/0000000$_.history") for 2, 3;
 like(create(), qr/^0/, 'a member');

@@ -17,7 +17,7 @@ my $map = $cluster->data('n2') . '/base/' . $cluster->sql('n1', "SELECT oid FROM
   . '/pg_filenode.map';
 rename($map, "$map.away") or die $!;
 my $refusal = told(qw(switchover --dry-run));
-like($refusal, qr/^1 .*the server has an error: .*FATAL:  could not open file.*restart that server/s,
+like($refusal, qr/^1 .*because of a server error: .*FATAL:  could not open file.*otherwise restart it/s,
 	'a standby that has just begun to fail at each login');
 unlike($refusal, qr/58P01|\.c:\d/, 'in the usual words');
 rename("$map.away", $map) or die $!;
@@ -57,7 +57,7 @@ sub join_again
 
 kill 'TERM', $cluster->{witnesses}{w1}{pid};
 $cluster->until_true(sub { !$cluster->lives($cluster->{witnesses}{w1}{pid}) }, 'the witness ends');
-like(join_again($cluster), qr/the witness takes part/, 'a member may be started with its first command');
+like(join_again($cluster), qr/witness started/, 'a member may be started with its first command');
 like(join_again($other), qr/^1 .*witness of another cluster/s, 'not for another cluster');
 told(qw(leave --member w1));
 like(join_again($cluster), qr/^1 .*was removed from the cluster.*delete the directory/s, 'nor after it has left');

@@ -18,7 +18,7 @@ run(qw(leave --member n2));
 like(join(' ', $cluster->run(qw(pg_haops join --adopt --name n2 --data), $cluster->data('n2'),
 			'--key', $cluster->key, '--through', $cluster->place('n1', 'peer'),
 			'--address', $cluster->place('n2', 'port') =~ s/0\.1:/0.21:/r, '--peer', $cluster->place('n2', 'peer'))),
-	qr/^0 .*NO health checks and metrics here: set pg_haops.web_parts/s, 'it says what is missing');
+	qr/^0 .*health checks and metrics are NOT enabled; set pg_haops.web_parts/s, 'it says what is missing');
 unlike(($cluster->run('postgres', '-D', $cluster->data('n2'), '-C', 'pg_haops.web_address'))[1], qr/127/,
 	'and has no such port');
 

@@ -39,7 +39,8 @@ subtest 'install-extension' => sub {
 	my $said = command('install-extension');
 
 	like($said, qr/^0\|database a\?shop's\??"db": installed$/m, 'the name is one line');
-	like($said, qr/database legacy: skipped, because its encoding/, 'a database in EUC_CN is no failure');
+	like($said, qr/database legacy: skipped, because the extension does not support its encoding/,
+		'a database in EUC_CN is no failure');
 	is(sql_there("SELECT count(*) FROM pg_extension WHERE extname = 'pg_haops'"), 1, 'the extension is there');
 };
 
@@ -60,10 +61,10 @@ $cluster->start('n1');
 $cluster->until_writable(30, 'n1');
 
 subtest 'doctor' => sub {
-	my $named = qr/unlogged tables or sequences in the database a.shop's.?"db"/;
+	my $named = qr/unlogged tables or sequences in database a.shop's.?"db"/;
 
 	ok($cluster->until_true(sub { command('doctor') =~ $named }, 'doctor names the database'), 'the name is one line');
-	unlike(command('doctor'), qr/lacks the extension/, 'it finds the extension there');
+	unlike(command('doctor'), qr/extension is not installed/, 'it finds the extension there');
 };
 
 subtest 'backups' => sub {

@@ -19,8 +19,9 @@ my @join = ('join', '--pgdata', $cluster->data('n2'), qw(--name n2 --key), $clus
 	$cluster->place('n1', 'peer'), '--peer', $cluster->place('n2', 'peer'));
 
 subtest 'refusals change nothing' => sub {
-	like(command(@create, '--dry-run'), qr/^0\|.*the standby at 127.0.0.1 keeps replaying.* join /s, 'the dry run');
-	like(command(@create), qr/^1\|.*a server .* runs.*--restart/s, 'a running server needs --restart');
+	like(command(@create, '--dry-run'), qr/^0\|.*the standby at 127.0.0.1 will continue to replicate.* join /s,
+		'the dry run');
+	like(command(@create), qr/^1\|.*a server .* is running.*--restart/s, 'a running server needs --restart');
 	like(command(@create, qw(--restart --service)), qr/^1\|.*only root/s, '--service needs root');
 	{
 		my $busy = HaOps::bound($cluster->node('n1')->{peer});
@@ -31,7 +32,8 @@ subtest 'refusals change nothing' => sub {
 };
 
 subtest 'create' => sub {
-	like(command(@create, '--restart'), qr/^0\|.* join .*--restart.* witness .*nothing will restart/s,
+	like(command(@create, '--restart'),
+		qr/^0\|.* join .*--restart.* witness .*(?:no service manager will restart|another service manager restarts)/s,
 		'it prints the next commands, and says that there is no service');
 	cmp_ok($cluster->sql('n1', 'SHOW max_worker_processes'), '>', $cluster->sql('n2', 'SHOW max_worker_processes'),
 		'the leader has a higher limit than the standby');
@@ -49,7 +51,9 @@ subtest 'create' => sub {
 
 subtest 'join' => sub {
 	like(command(@join), qr/^1\|.*--restart/s, 'a running standby needs --restart');
-	like(command(@join, '--restart'), qr/^0\|.*follows the leader and votes.*dropped its former slot n2/s, 'it joins');
+	like(command(@join, '--restart'),
+		qr/^0\|.*replicating from the leader and has a vote.*dropped this standby's former replication slot n2/s,
+		'it joins');
 	is(inode(), $inode, 'without a copy');
 	unlike($cluster->log_of('n2'), qr/has paused|insufficient parameter/, 'and has never paused');
 	$cluster->join_witness('w1');
@@ -57,7 +61,7 @@ subtest 'join' => sub {
 };
 
 subtest 'conventions' => sub {
-	like(command(qw(status -h 127.0.0.1)), qr/^2\|\|.*takes no host/s, '-h HOST is not a healthy cluster');
+	like(command(qw(status -h 127.0.0.1)), qr/^2\|\|.*does not accept a host/s, '-h HOST is not a healthy cluster');
 	like(command(qw(status -h)), qr/^0\|Usage/, '-h alone is the help');
 	for my $name (command('--help') =~ /^  ([a-z-]+)/mg)
 	{

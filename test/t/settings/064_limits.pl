@@ -60,7 +60,7 @@ $cluster->until_streaming($other, $leader);
 	$leader = $cluster->until_writable(30);
 	($other) = $cluster->others($leader);
 	$has->($_, $high) for $leader, $other;
-	like($cluster->log_of($leader), qr/pg_haops: max_connections is $high instead of $low/, 'S60: and says so');
+	like($cluster->log_of($leader), qr/pg_haops: max_connections is set to $high instead of $low/, 'S60: and says so');
 	like(($cluster->run('pg_haops', 'status', '--data', $cluster->data($other)))[1],
 		qr/^$leader runs with a higher max_connections than is configured/m, 'S60: as does status');
 
@@ -101,7 +101,7 @@ $cluster->until_streaming($other, $leader);
 			return $cluster->sql($leader, 'SELECT sum(size) <= 112 * 1024 * 1024 FROM pg_ls_waldir()') eq 't';
 		}, 'the WAL that the dead member pinned is gone');
 	$cluster->until_logged($leader, qr/invalidating (?:obsolete replication )?slot "$slot"/, $from);
-	$cluster->until_logged($leader, qr/made the replication slot "$slot"/, $from);
+	$cluster->until_logged($leader, qr/created the replication slot "$slot"/, $from);
 	pass('S49: a slot whose WAL went away is made anew');
 
 	# What it needs is there no more: it is no candidate, and that is said, with what to do.
@@ -126,7 +126,7 @@ $cluster->until_streaming($other, $leader);
 	}
 	is($cluster->sql($leader, "SELECT state FROM haops.replication_lag WHERE standby = '$other'"), 'wal_missing',
 		'S49: and the view that the alert reads');
-	like($cluster->sql($leader, 'SELECT ready, reason FROM haops.readiness'), qr/^f\|no standby that answers is fit/,
+	like($cluster->sql($leader, 'SELECT ready, reason FROM haops.readiness'), qr/^f\|no standby is ready to take over/,
 		'S49: a standby whose WAL is gone is no candidate');
 
 	# With pg_haops.auto_clone it is cloned without a command, also while the leader needs its vote (R38).

@@ -23,7 +23,7 @@ my $leader = $cluster->until_true(sub {
 		return undef;
 	}, 'somebody takes writes');
 is($cluster->sql($leader, "SELECT nextval('s13000')"), 1, 'a member leads, and has the prepared transaction');
-like($cluster->log_of($leader), qr/pg_haops: max_locks_per_transaction is "\d+"/, 'after a start with more room')
+like($cluster->log_of($leader), qr/pg_haops: max_locks_per_transaction is set to "\d+"/, 'after a start with more room')
   if $cluster->sql($leader, 'SHOW server_version_num') < 160000;    # what fits depends on the version
 
 undef $cluster;

@@ -35,7 +35,7 @@ $cluster->sql($leader, 'SELECT pg_reload_conf()');
 $cluster->sql($leader, 'SELECT pg_terminate_backend(pid) FROM pg_stat_replication');
 my $client = $cluster->client($leader, 'INSERT INTO t VALUES (1) RETURNING i');
 $cluster->until_true(
-	sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data($leader)))[1] =~ /stop\s+its\s+server/ },
+	sub { ($cluster->run('pg_haops', 'status', '--data', $cluster->data($leader)))[1] =~ /majority,\s+stop\s+$leader/ },
 	'while it may not go on alone, status names the way out');
 $cluster->sql($leader, 'SELECT haops.set_sync(1, 0)');
 $client->{run}->finish;

@@ -25,20 +25,20 @@ sub until_has
 
 told(qw(status --wait 60));
 like(told(qw(config set), @$_[ 1 .. $#$_ ]), qr/nothing was changed.*$_->[0]/, "refused: $_->[1]")
-  for ['invalid value', 'work_mem=banana'], ['unrecognized', 'wrk_mem=1MB'], ['one machine', 'port=1'],
-  ['one machine', 'include=/etc/passwd'], ['not start.*nothing', 'shared_preload_libraries=pg_haops,nothing'],
+  for ['invalid value', 'work_mem=banana'], ['unrecognized', 'wrk_mem=1MB'], ['each machine', 'port=1'],
+  ['each machine', 'include=/etc/passwd'], ['not start.*nothing', 'shared_preload_libraries=pg_haops,nothing'],
   ['as a member', 'shared_preload_libraries='], ['memory', 'shared_buffers=7TB'],
-  ['whole cluster', 'pg_haops.on_promote=/bin/true'], ['not start.*twice', 'min_wal_size=16MB'],
+  ['" cannot be set for the whole cluster', 'pg_haops.on_promote=/bin/true'], ['not start.*twice', 'min_wal_size=16MB'],
   ['not start.*root certificate', 'ssl_ca_file=/nope'], ['not start.*access file', 'dynamic_library_path=/opt/x'],
-  ['not start.*cipher', 'ssl_ciphers=bad'], ['members need', 'hot_standby=off'],
+  ['not start.*cipher', 'ssl_ciphers=bad'], ['must be on for cluster members', 'hot_standby=off'],
   ['does not exist', 'pg_haops.database=postgers'], ['without a slash', 'log_filename=/no/x'],
-  ['members need', 'max_wal_senders=0'],
-  ['one machine', 'recovery_min_apply_delay=1h'], ['plugins', 'local_preload_libraries=auto_explain'],
+  ['must be at least \d+ for cluster members', 'max_wal_senders=0'],
+  ['each machine', 'recovery_min_apply_delay=1h'], ['plugins', 'local_preload_libraries=auto_explain'],
   ['nothing', 'session_preload_libraries=nothing'];
 my $origins = $cluster->sql('n1', q{SELECT max(name) FROM pg_settings WHERE name = 'max_active_replication_origins'})
   || 'max_replication_slots';
 $cluster->sql('n1', q{SELECT pg_replication_origin_create('o' || i) FROM generate_series(1, 12) i});
-like(told(qw(config set), "$origins=11"), qr/nothing was changed.*12 at least/, 'refused: no room for the origins');
+like(told(qw(config set), "$origins=11"), qr/nothing was changed.*at least 12,/, 'refused: no room for the origins');
 $cluster->sql('n1', 'SELECT pg_replication_origin_drop(roname) FROM pg_replication_origin');
 like(told(qw(config set work_mem=7MB), "shop.motto=it's \\ #1"), qr/version 1 .* every member/, 'a change');
 is(everywhere('work_mem'), '7MB 7MB 7MB', 'is in force when the command ends');
@@ -47,7 +47,7 @@ $cluster->sql('n1', $_) for "ALTER SYSTEM SET log_statement = 'all'", 'SELECT pg
 like(told(qw(config set work_mem=banana)), qr/invalid value/, 'another try');
 unlike($cluster->log_of('n1'), qr/statement: DO LANGUAGE/, 'logs no setting');
 $cluster->sql('n1', $_) for 'ALTER SYSTEM RESET log_statement', 'SELECT pg_reload_conf()';
-like(told(qw(config set work_mem=7MB)), qr/changes nothing/, 'the same again is none');
+like(told(qw(config set work_mem=7MB)), qr/nothing to change/, 'the same again is none');
 {
 	local $ENV{VISUAL} = 'sed -i -e /motto/d -e s/7MB/8MB/';
 	told(qw(config edit));
@@ -55,7 +55,7 @@ like(told(qw(config set work_mem=7MB)), qr/changes nothing/, 'the same again is 
 is(everywhere('work_mem'), '8MB 8MB 8MB', 'edit');
 {
 	local $ENV{VISUAL} = 'sed -i s/work_mem/wrok_mem/';
-	my ($kept) = told(qw(config edit)) =~ /is kept in "(.*)"/;
+	my ($kept) = told(qw(config edit)) =~ /is saved in "(.*)"/;
 
 	like(HaBackup::read_file($kept), qr/wrok_mem/, 'a text that is refused is kept');
 	unlink $kept;
@@ -68,16 +68,16 @@ $cluster->sql('n3', "ALTER SYSTEM SET work_mem = '5MB'");
 like(told(qw(config reset work_mem)), qr/n3 keeps its own work_mem/, 'ALTER SYSTEM is named');
 is(everywhere('work_mem'), '4MB 4MB 5MB', 'reset');
 $cluster->sql($_, "ALTER SYSTEM SET work_mem = '5MB'") for qw(n1 n2);
-like(told(qw(config set work_mem=6MB)), qr/error: every member keeps a value of its own/,
+like(told(qw(config set work_mem=6MB)), qr/error: every node that was checked overrides a setting with its own value/,
 	'a value that counts nowhere');
 $cluster->sql($_, 'ALTER SYSTEM RESET work_mem') for qw(n1 n2 n3);
 told(qw(config reset work_mem));
-like(told(qw(config set archive_cleanup_command=true)), qr/nothing was changed.*empty the archive/s,
+like(told(qw(config set archive_cleanup_command=true)), qr/nothing was changed.*delete WAL from the archive/s,
 	'refused: cleanup');
 like(join('', $cluster->run('psql', '-h', $dir, '-p', $cluster->node('n1')->{port}, '-d', 'postgres', '-c',
 	"DO LANGUAGE pg_haops_store 'pg_haops.settings_version = 5'")), qr/does not exist/, 'only members may');
 like(told(qw(config set ssl_max_protocol_version=TLSv1.2 ssl_ciphers=AES256-SHA --timeout 2)),
-	qr/taken back, for members could not log in/, 'a change that locks members out');
+	qr/reverted, because it prevented members from logging in/, 'a change that locks members out');
 is($cluster->sql('n1', 'SHOW ssl_max_protocol_version'), '', 'does not stay');
 $cluster->until_true(sub { told(qw(config diff)) !~ /error/ }, 'nor on the standbys');
 
@@ -86,12 +86,13 @@ unlike(told(qw(config undo)), qr/needs a restart/, 'a change that was taken back
 my @both = map { IPC::Run::start([ qw(pg_haops restart --data), $cluster->data('n1'), '--member', $_ ],
 	'>&', "$dir/restart.$_") } qw(n2 n3);
 $_->finish for @both;
-like(join('', map { HaBackup::read_file($_) } glob "$dir/restart.*"), qr/another restart or reinit runs/,
+like(join('', map { HaBackup::read_file($_) } glob "$dir/restart.*"),
+	qr/another restart, reinit, stop or upgrade command is running/,
 	'two restarts do not run at once');
 told(qw(status --wait 60));
 
 $cluster->stop('n3');
-like(told(qw(config set work_mem=9MB)), qr/n3 can't try/, 'a member that is away');
+like(told(qw(config set work_mem=9MB)), qr/could not check the change on n3/, 'a member that is away');
 like(told(qw(restart --member n2)), qr/no majority/, 'lets no other one restart');
 like(told(qw(restart --rolling --timeout 1)), qr/not ready/, 'nor all');
 told(qw(config set work_mem=9MB --force));
@@ -125,7 +126,7 @@ my $acked = () = join('', map { HaBackup::read_file($_) } glob "$dir/acked*") =~
 note "pgbench: $acked transactions; its connection broke $broken times, in 2 switchovers";
 cmp_ok($broken, '<=', 2, 'no transaction fails but at a switchover');
 cmp_ok($cluster->sql($cluster->leader, 'SELECT count(*) FROM pgbench_history'), '>=', $acked || 1, 'none is lost');
-like(told(qw(restart --rolling --pending)), qr/no setting waits/, 'nothing is left');
+like(told(qw(restart --rolling --pending)), qr/no setting is pending/, 'nothing is left');
 for my $name (@all)
 {
 	$cluster->sql($name, $_) for 'ALTER SYSTEM SET max_prepared_transactions = 0', 'SELECT pg_reload_conf()';
@@ -136,13 +137,13 @@ like(told(qw(restart --rolling --pending --wait 60)), qr/^done/m, 'a limit falls
 # ---- A clone, and a change that a failover has lost ----
 
 my ($leader, $standby) = ($cluster->leader, standby());
-like(told('reinit', $leader), qr/$leader leads/, 'the leader is not cloned');
+like(told('reinit', $leader), qr/$leader is the leader/, 'the leader is not cloned');
 my $file = $cluster->data($standby) . '/' . $cluster->sql($standby, "SELECT pg_relation_filepath('pgbench_accounts')");
 truncate $file, 0;
 like(told('reinit', $standby), qr/$standby is back/, 'a standby is');
 is($cluster->sql($standby, 'SELECT count(*) FROM pgbench_accounts'), 100000, 'and has its rows again');
 unlike($cluster->log_of($standby), qr/clone-from/, 'from the leader');
-like(told('events'), qr/clone of member "$standby", asked for by/, 'the events say who asked');
+like(told('events'), qr/clone of member "$standby", requested by/, 'the events say who asked');
 
 told(qw(status --wait 60));
 $cluster->stop($leader);

@@ -36,25 +36,26 @@ append("$dir/etc/pg_hba.conf", "host all live all reject\n");
 $cluster->run_ok('pg_ctl', '-D', "$dir/etc", '-l', "$dir/n1.log", '-W', 'start');
 $cluster->until_writable;
 
-like(joined('n2'), qr/as on the leader: archive_mode.*is a member/s, 'join brings the settings that count');
+like(joined('n2'), qr/copied from the leader: archive_mode.*is now a member/s, 'join brings the settings that count');
 like(HaBackup::read_file($cluster->data('n2') . '/pg_hba.conf'), qr/live/, 'and the rules');
 $cluster->settle_conf($cluster->node('n2'));
 $cluster->start('n2');
 
 HaBackup::write_file("$dir/etc3/postgresql.conf", "data_directory = '$dir/n3'\n");
 chmod 0644, "$dir/etc3/postgresql.conf";
-like(joined('n3', '--config', "$dir/etc3"), qr/in haops_private.conf.*is a member/s, 'into a public file');
+like(joined('n3', '--config', "$dir/etc3"), qr/in haops_private.conf.*is now a member/s, 'into a public file');
 unlike(HaBackup::read_file("$dir/etc3/postgresql.conf"), qr/hush/, 'goes no secret');
 like(setting("$dir/etc3", 'archive_command'), qr/hush/, 'which counts all the same');
 told(qw(leave --member n3 --data), $data);
 told(qw(status --wait 60 --data), $data);
 
 told(qw(config set), $_, '--data', $data) for qw(recovery_end_command=hushed work_mem=5MB work_mem=6MB);
-like(told(qw(config undo 2 --data), $data), qr/version 3 has changed work_mem again/, 'an undo wipes no later change');
-like(told(qw(events --data), $data), qr/version 3 of the cluster's settings, asked/, 'a change is an event');
+like(told(qw(config undo 2 --data), $data), qr/the later version 3 also changed work_mem/,
+	'an undo wipes no later change');
+like(told(qw(events --data), $data), qr/version 3 of the cluster-wide settings, requested/, 'a change is an event');
 
 $cluster->run_ok('pg_basebackup', '-h', $dir, '-p', $cluster->node('n2')->{port}, '-c', 'fast', '-D', "$dir/copy");
-like(told('uninstall', '--data', "$dir/copy"), qr/archive_mode is off/, 'a copy');
+like(told('uninstall', '--data', "$dir/copy"), qr/archive_mode is now off/, 'a copy');
 is(setting("$dir/copy", 'archive_mode'), 'off', "does not write into the cluster's archive");
 unlike(HaBackup::read_file("$dir/copy/postgresql.conf"), qr/hushed/,
 	"a secret of the cluster's settings stays private");
@@ -67,7 +68,7 @@ HaBackup::write_file(sprintf("$dir/archive/%s%08X.partial", substr($segment, 0, 
 like(told(qw(switchover --to n2 --data), $data), qr/n2 leads now/, 'a switchover');
 $cluster->until_writable;
 $segment = $cluster->sql('n2', 'SELECT pg_walfile_name(pg_switch_wal())');
-$cluster->until_logged('n2', qr/partial": it is left out/);
+$cluster->until_logged('n2', qr/partial", which could not be archived/);
 ok($cluster->until_true(sub { -e "$dir/archive/$segment" }, 'archiving goes on'),
 	'a refused partial segment stops nothing');
 
@@ -101,7 +102,7 @@ $cluster = HaOps->plain(options => "wal_level = minimal\nmax_wal_senders = 0");
 $cluster->stop('n1');
 like(told(qw(create --cluster small --name n1 --start --data), $cluster->data('n1'), '--address',
 		$cluster->place('n1', 'port'), '--peer', '127.0.0.1:' . HaOps::free_port()),
-	qr/leads and takes writes/, 'a server with wal_level = minimal becomes a member');
+	qr/is the leader and accepts writes/, 'a server with wal_level = minimal becomes a member');
 $cluster->run_ok('pg_basebackup', '-h', $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c', 'fast', '-D',
 	"$dir/old");
 $cluster->stop('n1');
@@ -109,6 +110,6 @@ $cluster->run_ok('pg_ctl', '-D', "$dir/old", '-l', "$dir/old.log", 'start');
 my ($role, $password) = HaBackup::read_file($cluster->state_file('n1', 'passfile')) =~ /(haops_\w+):(.*)/;
 like(($cluster->run('env', "PGPASSWORD=$password", qw(psql -Xw -h 127.0.0.1 -d postgres),
 		'-U', $role, '-p', $cluster->node('n1')->{port}, '-c', 'SELECT 1'))[2],
-	qr/no member of a cluster/, "a copy lets no member's role in");
+	qr/not a member of a cluster/, "a copy lets no member's role in");
 $cluster->run_ok('pg_ctl', '-D', "$dir/old", 'stop');
 done_testing();

@@ -39,9 +39,10 @@ trust('n1', 'new');
 my $app = "host=127.0.0.1 user=app dbname=postgres sslmode=require sslcert=$dir/app.crt sslkey=$dir/app.key port=";
 $cluster->until_true(sub { !($cluster->run(qw(psql -X -c), 'SELECT 1', $app . $cluster->node('n1')->{port}))[0] },
 	'in');
-until_told(qr/app logs in by a certificate, and it has no ssl_ca_file.*NOT ready/s, 'no authority');
+until_told(qr/"app" logs in with a client certificate, but ssl_ca_file is not set.*NOT ready/s, 'no authority');
 trust('n2', 'old');
-until_told(qr/lacks the authority of the certificate of app.*NOT ready/s, 'another authority');
+until_told(qr/lacks the certificate authority that issued the client certificate of role "app".*NOT ready/s,
+	'another authority');
 HaBackup::write_file("$dir/both.crt", join '', map { HaBackup::read_file("$dir/$_.crt") } qw(old new));
 trust('n2', 'both');
 until_told(qr/^ready/m, 'one among others');
@@ -57,7 +58,7 @@ for ([ 1, qr/ssl_crl_dir has expired.*NOT ready/s, 'revocations that are out of 
 }
 
 $cluster->sql('n1', "ALTER ROLE app SET session_preload_libraries = 'gone'");
-until_told(qr/session_preload_libraries has gone.*NOT ready/s, "a role's library");
+until_told(qr/session_preload_libraries lists library "gone".*NOT ready/s, "a role's library");
 $cluster->sql('n1', 'ALTER ROLE app RESET ALL');
 until_told(qr/^ready/m, 'that is taken back');
 
@@ -68,7 +69,7 @@ like(told(@$_), qr/n1 would not start again: pg_hba.conf has an error/, "no @$_ 
 HaBackup::write_file($cluster->data('n1') . '/pg_hba.conf', $rules);
 
 kill 'STOP', $cluster->postmaster('n2');
-until_told(qr/answered no login.*NOT ready/s, 'a postmaster that hangs');
+until_told(qr/has not answered a login.*NOT ready/s, 'a postmaster that hangs');
 kill 'CONT', $cluster->postmaster('n2');
 until_told(qr/^ready/m, 'and goes on');
 
@@ -81,7 +82,9 @@ $cluster->stop('n1');
 $cluster->start('n1');
 told('resume');
 $cluster->run_ok(qw(psql -X -c), 'SELECT 1', $app =~ s/127.0.0.1/127.0.0.21/r . $cluster->node('n1')->{port});
-until_told(qr/second address 127.0.0.21.*NOT ready/s, 'an address for clients that only the leader has');
+until_told(qr/additional address of the leader \(127.0.0.21\).*NOT ready/s,
+	'an address for clients that only the leader has');
 $cluster->stop('n1');
-ok($cluster->until_logged('n2', qr/new leader may lock clients out: clients use/), 'the last choice says so');
+ok($cluster->until_logged('n2', qr/new leader may lock clients out: clients connect to an additional address/),
+	'the last choice says so');
 done_testing();

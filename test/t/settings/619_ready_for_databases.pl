@@ -23,8 +23,8 @@ $cluster->sql('n1', $_) for "CREATE ROLE app LOGIN PASSWORD 'pw'", 'CREATE DATAB
 $cluster->run_ok(qw(env PGPASSWORD=pw psql -X -h 127.0.0.1 -U app -d crm -c), '', '-p', $cluster->node('n1')->{port});
 
 $cluster->run_ok('sed', '-i', '1i host all app all reject', $cluster->data($_) . '/pg_hba.conf') for qw(n1 n2);
-until_told(qr/^3 .*would not admit app/s, 'the rules in force on the leader are the measure');
-like(told(qw(doctor --quiet)), qr/n2 may not lead: .*would not admit app/, 'doctor has the cause');
+until_told(qr/^3 .*would reject role "app"/s, 'the rules in force on the leader are the measure');
+like(told(qw(doctor --quiet)), qr/n2 cannot become the leader: .*would reject role "app"/, 'doctor has the cause');
 $cluster->run_ok('sed', '-i', '1d', $cluster->data($_) . '/pg_hba.conf') for qw(n1 n2);
 until_told(qr/^0/, 'mended');
 
@@ -41,18 +41,19 @@ sub with_line
 }
 
 app(qw(PGHOST=127.0.0.1 PGSSLMAXPROTOCOLVERSION=TLSv1.2));
-with_line('postgresql.conf', "ssl_min_protocol_version = 'TLSv1.3'", qr/app, who comes with TLS 1\.2/, 'an old driver');
+with_line('postgresql.conf', "ssl_min_protocol_version = 'TLSv1.3'", qr/"app", which uses TLS 1\.2/, 'an old driver');
 $cluster->run_ok('sed', '-i', '1i local all app trust', $cluster->data($_) . '/pg_hba.conf') for qw(n1 n2);
 $cluster->sql('n1', 'SELECT pg_reload_conf()');
 $cluster->until_true(sub { eval { app('PGHOST=' . $cluster->dir); 1 } }, 'he comes by the socket');
-with_line('pg_hba.conf', 'local all app reject', qr/not admit app from the socket/, 'a pool on each node');
+with_line('pg_hba.conf', 'local all app reject', qr/reject role "app" from the socket/, 'a pool on each node');
 with_line('postgresql.conf', "pg_haops.web_address = '" . $cluster->place('n1', 'peer') . "'",
-	qr/n2: it answers no health checks: .*can't be opened/, 'health checks that fail');
-with_line('pg_hba.conf', 'host replication all 127.0.0.0/8 reject', qr/let no member follow/, 'nobody could follow');
-with_line('postgresql.conf', "pg_haops.on_promote = '/no/such/script up'", qr/on_promote can't be run/, 'a hook');
+	qr/n2: health checks are not served: .*could not listen on port/, 'health checks that fail');
+with_line('pg_hba.conf', 'host replication all 127.0.0.0/8 reject', qr/would reject replication connections/,
+	'nobody could follow');
+with_line('postgresql.conf', "pg_haops.on_promote = '/no/such/script up'", qr/on_promote cannot execute/, 'a hook');
 
 $cluster->run_ok('sed', '-i', 's/^hostssl all haops/#&/', $cluster->data('n1') . '/pg_hba.conf');
-until_told(qr/^3 .*n1: .*lets no member log in/s, 'a leader that nobody can compare with');
+until_told(qr/^3 .*n1: .*does not allow members to log in/s, 'a leader that nobody can compare with');
 $cluster->run_ok('sed', '-i', 's/^#\\(hostssl all haops\\)/\\1/', $cluster->data('n1') . '/pg_hba.conf');
 until_told(qr/^0/, 'mended');
 
@@ -60,12 +61,12 @@ like(told(qw(switchover --to n2)), qr/^0/, 'n2 leads');
 told(qw(status --wait 60));
 push @standby, 'n1';
 $cluster->run_ok('sed', '-i', '1i host all app all reject', $cluster->data('n1') . '/pg_hba.conf');
-until_told(qr/^3 .*n1: .*would not admit app/s, 'and knows the logins of the leader before');
+until_told(qr/^3 .*n1: .*would reject role "app"/s, 'and knows the logins of the leader before');
 $cluster->stop('n2');
 $cluster->start('n2');
 is($cluster->until_writable, 'n2', 'it restarts');
 $cluster->run_ok('sed', '-i', '1s/reject/ident/', $cluster->data('n1') . '/pg_hba.conf');
-until_told(qr/^3 .*n1: .*another proof of app/s, 'and is reminded of them');
+until_told(qr/^3 .*n1: .*different authentication method for role "app"/s, 'and is reminded of them');
 $cluster->run_ok('sed', '-i', '1d', $cluster->data('n1') . '/pg_hba.conf');
 like(told(qw(status --wait 60)) . told(qw(switchover --to n1)), qr/^0/, 'and back');
 told(qw(status --wait 60));
@@ -73,7 +74,7 @@ pop @standby;
 
 my $ctype = $cluster->sql('n1', "SELECT datctype FROM pg_database WHERE datname = 'crm'");
 $cluster->sql('n1', "UPDATE pg_database SET datctype = 'xx_YY' WHERE datname = 'crm'");
-until_told(qr/^3 .*lacks the locale xx_YY of the database crm/s, 'a locale');
+until_told(qr/^3 .*locale "xx_YY" of database "crm" is not installed/s, 'a locale');
 $cluster->sql('n1', "UPDATE pg_database SET datctype = '$ctype' WHERE datname = 'crm'");
 until_told(qr/^0/, 'mended');
 
@@ -90,5 +91,5 @@ $cluster->stop('n2');
 }
 $cluster->run_ok(qw(psql -X -d crm -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
 	'CREATE EXTENSION citext');
-until_told(qr/^3 .*lacks the extension citext of the database crm/s, 'an extension');
+until_told(qr/^3 .*extension "citext" of database "crm" is not installed/s, 'an extension');
 done_testing();

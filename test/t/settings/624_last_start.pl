@@ -27,9 +27,10 @@ is($cluster->sql('n1', 'SELECT pg_is_in_recovery()'), 'f', 'the folder for chann
 $cluster->stop('n1');
 mkdir "$dir/etc" or die $!;
 $cluster->run_ok('cp', "$data/pg_hba.conf", "$data/postgresql.conf", "$dir/etc");
-like(created_after("-c hba_file=$dir/etc/pg_hba.conf"), qr/^1 .*last start had hba_file/s, 'another pg_hba.conf');
-like(created_after("--config-file=$dir/etc/postgresql.conf"), qr/^1 .*last start had config_file/s, 'other settings');
-like(created_after("-k $dir/etc", '--start'), qr/^1 .*last start had unix_socket_directories/s, 'another socket');
+like(created_after("-c hba_file=$dir/etc/pg_hba.conf"), qr/^1 .*last started with hba_file/s, 'another pg_hba.conf');
+like(created_after("--config-file=$dir/etc/postgresql.conf"), qr/^1 .*last started with config_file/s,
+	'other settings');
+like(created_after("-k $dir/etc", '--start'), qr/^1 .*last started with unix_socket_directories/s, 'another socket');
 
 sub with_limit
 {
@@ -43,7 +44,7 @@ with_limit(-1);
 
 $cluster->run_ok('sed', '-i', '1i host all postgres, app 0.0.0.0/0 "trust"', "$data/pg_hba.conf");
 like(told(qw(create --dry-run --cluster c --name n1 --address 127.0.0.21 --peer), $cluster->place('n1', 'peer')),
-	qr/^1 .*line 1 of pg_hba.conf would let people in/s, 'a new address wakes no line with trust');
+	qr/^1 .*line 1 of pg_hba.conf would allow logins at that address/s, 'a new address wakes no line with trust');
 
 HaBackup::write_file("$data/haops_private.conf", "pg_haops.on_promote = 'true secret'\nwork_mem = 5MB\n");
 HaBackup::write_file("$data/mine.conf", "pg_haops.on_demote = 'true'\n");
@@ -63,7 +64,7 @@ chmod 0755, "$dir/n2";
 like(join(' ', $cluster->run(qw(pg_haops join --name n2 --data), "$dir/n2", '--key', $cluster->key,
 			'--through', $cluster->place('n1', 'peer'), '--address', $cluster->place('n2', 'port'),
 			'--peer', $cluster->place('n2', 'peer'))),
-	qr/^0 .*listen_addresses is '127.0.0.1' now/s, "a copy does not keep the leader's addresses");
+	qr/^0 .*changed listen_addresses to '127.0.0.1'/s, "a copy does not keep the leader's addresses");
 is((stat "$dir/n2")[2] & 0777, 0700, 'and has a mode that PostgreSQL takes');
 told(qw(leave --member n2));
 $cluster->sql('n1', $_) for 'CREATE ROLE app', 'CREATE DATABASE shop OWNER app';
@@ -72,7 +73,7 @@ $cluster->run_ok('psql', '-X', @shop, '-c', 'CREATE EXTENSION pg_haops');
 is(($cluster->run('pg_dump', @shop, '--role', 'app'))[2], '', 'the owner of a database can still dump it');
 $cluster->stop('n1');
 my $said = told('uninstall');
-like($said, qr/^0 .*take pg_haops.on_demote out/s, "uninstall names a command that the DBA's files keep");
+like($said, qr/^0 .*remove pg_haops.on_demote from/s, "uninstall names a command that the DBA's files keep");
 is(HaBackup::read_file("$data/haops_private.conf") =~ s/^#.*\n//mgr, "work_mem = 5MB\n", 'and cleans its own');
 
 undef $cluster;

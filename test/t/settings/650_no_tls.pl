@@ -27,7 +27,7 @@ like("$status $out$err", $has_openssl ? qr/^0 .*ssl = 'on'/s : qr/^1 .*without O
 unlike($cluster->run_ok(@create, '--dry-run', '--no-tls'), qr/ssl =/, '--no-tls leaves ssl alone');
 HaBackup::write_file($cluster->dir . '/key', 'a4' x 32 . "\n");
 like(($cluster->run(@create, '--dry-run', '--no-tls', '--key', $cluster->dir . '/key'))[2],
-	qr/that key is for a cluster without --no-tls/, 'an ordinary key never works without TLS');
+	qr/the key belongs to a cluster that was created without --no-tls/, 'an ordinary key never works without TLS');
 
 $cluster->stop('n1');
 $cluster->run_ok(@create, '--no-tls');
@@ -38,7 +38,7 @@ $cluster->join_witness('w1');
 $cluster->until_ready('n1');
 is($cluster->sql('n2', 'SHOW ssl'), 'off', 'join needs no option, and the cluster is ready');
 like(($cluster->run(@create, '--dry-run', '--key', $cluster->key))[2],
-	qr/that key is for a cluster with --no-tls/, 'its key does not turn TLS off for a new cluster');
+	qr/the key belongs to a cluster that was created with --no-tls/, 'its key does not turn TLS off for a new cluster');
 like(($cluster->run(qw(pg_haops doctor --data), $cluster->data('n2')))[1], qr/not encrypted/, 'doctor says so');
 $cluster->run_ok(qw(pg_haops rotate-key --data), $cluster->data('n1'));
 

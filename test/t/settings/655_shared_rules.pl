@@ -101,7 +101,7 @@ subtest 'a template replaces the file' => sub {
 	like(give(hba => "$admin$app", '--force'), qr/^0\|version/, 'until the rules are set again');
 	is(admits('n2', 'app') . admits('n2', 'late'), '10', 'then it has them');
 	unlike(file_of('n2'), qr/#replaced# .*haops_/, "and keeps the members' rules, which had no marks");
-	like(give(hba => "$admin$app"), qr/^0\|that changes nothing/, 'the same rules again make no version');
+	like(give(hba => "$admin$app"), qr/^0\|nothing to change/, 'the same rules again make no version');
 	like(config(qw(hba reset --force)), qr/^0\|/, 'reset');
 	is(file_of('n2'), $template, 'ends the sharing');
 	like(give(hba => $shared, '--force'), qr/^0\|/, "a copy of a node's file can be given");
@@ -110,7 +110,7 @@ subtest 'a template replaces the file' => sub {
 subtest 'a node that was down' => sub {
 	$cluster->run_ok(qw(pg_haops priority n3 200 -D), $cluster->data('n1'));
 	$cluster->stop('n3');
-	like(give(hba => "$admin${app}host postgres late 127.0.0.1/32 trust\n"), qr/^0\|.*n3 does not answer/s,
+	like(give(hba => "$admin${app}host postgres late 127.0.0.1/32 trust\n"), qr/^0\|.*could not log in to n3/s,
 		'a rule is added meanwhile');
 	$cluster->start('n3');
 	$cluster->until_ready('n1');
