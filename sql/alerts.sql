@@ -10,7 +10,7 @@ FROM ONLY haops.alert_rule ORDER BY name COLLATE "C";
 
 -- Each of them can be evaluated: no row may come.
 SELECT r.name, p.note FROM haops.alert_rule r CROSS JOIN LATERAL haops.preview_alert(r.name) p
-WHERE p.note LIKE 'it could not%' ORDER BY 1;
+WHERE p.note LIKE 'the rule could not%' ORDER BY 1;
 
 -- Each says something in both languages, and what explains it is there.
 SELECT name FROM haops.alert_rule WHERE summary_zh IS NULL OR description_zh IS NULL OR description = '';

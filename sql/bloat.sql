@@ -99,7 +99,7 @@ SELECT index, reclaimable_percent < 5 AS none, method, note FROM haops.index_blo
 WHERE "table" = 'regress_kinds' ORDER BY index COLLATE "C";
 INSERT INTO regress_kinds SELECT g, ARRAY[g, g % 10], point(g, g), 'n' || g FROM generate_series(1, 30000) AS g;
 :flush; ANALYZE regress_kinds;
-SELECT relation, note ~ '^about \d+ (bytes wait in the pending list|of \d+ ranges are not summarized)$' AS note
+SELECT relation, note ~ '^about \d+ (bytes are in the pending list|of \d+ ranges are not summarized)$' AS note
 FROM haops.relation_bloat('regress_kinds') WHERE note IS NOT NULL ORDER BY relation::text COLLATE "C";
 
 -- BL9 TOAST is measured as a relation of its own, and added to the table

@@ -14,6 +14,7 @@
 #include "common/mac.h"
 #include "common/moment.h"
 #include "backup/pure/retention.h"
+#include "status/pure/event_decode.h"
 
 #define MINUTE_US (60 * HA_SECOND_US)
 #define LIMIT_MIN_US (60 * MINUTE_US)
@@ -189,6 +190,7 @@ static void
 write_verdict(const HaDrill *drill, json_t *note, int64_t started_us, HaUs began_us)
 {
 	HaFault fault;
+	HaEventRecord event;
 	char text[1100];
 
 	while (ha_files_exists(
@@ -197,7 +199,10 @@ write_verdict(const HaDrill *drill, json_t *note, int64_t started_us, HaUs began
 	ha_json_set_text(note, "drill", ha_moment_id(started_us).text);
 	ha_json_set_seconds(note, "duration_s", ha_clock_now().mono_us - began_us);
 	ha_drill_describe(note, text, sizeof(text));
-	ha_repository_say(drill->repository, "drill %s: %s", ha_json_text(note, "verdict"), text);
+	/* The description of a passed drill is the stored form of its event, which keeps the released wording. */
+	event = ha_event_from_text(HA_EVENT_KIND_DRILL, HA_SEVERITY_INFO, text);
+	ha_repository_say(drill->repository, "drill %s: %s", ha_json_text(note, "verdict"),
+					  event.code == HA_EV_RESTORE_DRILL ? ha_event_message(&event, HA_LANGUAGE_EN).text : text);
 	if (!ha_process_interrupted() &&
 		!ha_repository_write_note(drill->repository, ha_path("drill-%s", ha_json_text(note, "drill")).text, note,
 								  &fault))

@@ -81,7 +81,9 @@ keep_places_here(const HaRestore *restore, HaFault *fault)
 		HaFault why;
 
 		if (!ha_pgdata_setting(repository->programs, restore->data.text, names[i], value, &why) && i == 0)
-			ha_repository_say(repository, "check the configuration of the restored server, which could not be read: %s",
+			ha_repository_say(repository,
+							  "could not read the configuration of the restored server, so check it "
+							  "manually: %s",
 							  why.text);
 		if (strcmp(value, wanted.text) != 0)
 			ok = append(restore, "postgresql.conf", names[i], wanted.text, fault);

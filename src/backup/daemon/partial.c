@@ -74,8 +74,8 @@ write_back(const HaWalFolder *wal, HaWalFile file, const uint8_t *saved, uint8_t
 	fd = open(ha_wal_folder_path(wal, file).text, O_WRONLY | O_CLOEXEC);
 	if (fd >= 0 && pwrite(fd, saved + from, count - from, from) == (ssize_t) (count - from) && fsync(fd) == 0)
 		ha_repository_say(wal->repository,
-						  "the leader sent different WAL for \"%s\" than before; keeping the version that was "
-						  "received first",
+						  "the leader's WAL in \"%s\" differs from what was received earlier; keeping the earlier "
+						  "version",
 						  ha_wal_folder_path(wal, file).text);
 	close(fd);
 }

@@ -264,7 +264,7 @@ check_lost(HaReach *reach, const HaStatus *self, HaFault *fault)
 	return furthest.id == self->id ||
 		ha_fault(fault, "run this command on that member; or, to discard its additional commits, stop that member",
 				 "%s%s holds more WAL than this member",
-				 self->pg.blocks & HA_BLOCK_DATA_OLDER ? "this member's data is older than it was before, and " : "",
+				 self->pg.blocks & HA_BLOCK_DATA_OLDER ? "this member's data was reverted to an older state, and " : "",
 				 ha_members_name(self, furthest.id));
 }
 

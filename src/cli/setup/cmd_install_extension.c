@@ -94,7 +94,7 @@ install(HaFault *fault)
 			"run this command again");
 	return failures == 0 ||
 		ha_fault(fault, "fix the cause shown above, then run this again",
-				 "could not install the extension in %d database(s)", failures);
+				 "could not install the extension in %d database%s", failures, failures == 1 ? "" : "s");
 }
 
 int

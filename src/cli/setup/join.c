@@ -138,8 +138,8 @@ ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const H
 						ha_pgdata_control_tli(control), tli);
 	if (control->tli == tli && control->checkpoint < ha_history_last(&leader->config.history)->start)
 		return ha_fault(fault, "join with an empty directory to copy the leader",
-						"\"%s\" has run as a separate primary: its timeline %u began earlier than the leader's "
-						"timeline of the same number",
+						"\"%s\" has run as an independent primary: its timeline %u began earlier than the leader's "
+						"timeline with the same number",
 						local->data, tli);
 	return ha_gap_check_foreign(local, control, leader, key, fault);
 }

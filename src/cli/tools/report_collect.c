@@ -71,7 +71,7 @@ static json_t *
 no_answer(const HaMember *member)
 {
 	return json_pack("{ss ss ss}", "member", member->name, "code", "report.no_answer", "error",
-					 "the member did not respond");
+					 "the member did not answer");
 }
 
 static Extension

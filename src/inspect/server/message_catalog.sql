@@ -539,7 +539,7 @@ AS $catalog$ SELECT jsonb_object_agg(code, jsonb_build_object('en', en, 'zh', zh
 	'the sequence belongs to another table: if this table gets no more inserts, run ALTER TABLE ... DROP DEFAULT on '
 	'the column',
 	'该序列属于另一张表：若本表已不再插入数据，请对该列执行 ALTER TABLE ... DROP DEFAULT'),
-('sequence.narrow_sequence', 'the sequence has a lower limit than its column: raise the limit with ALTER SEQUENCE',
+('sequence.narrow_sequence', 'the sequence''s limit is below that of its column: raise the limit with ALTER SEQUENCE',
 	'序列的上限低于列的上限：可用 ALTER SEQUENCE 提高上限'),
 ('sequence.wrong_kind', 'not a sequence', '不是序列'),
 ('sequence.other_session', 'belongs to another session', '属于另一个会话'),

@@ -217,7 +217,7 @@ refuse_strange_relation(Oid relation, bool has_policy)
 
 		if (code != NULL)
 			ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					errmsg("a rule cannot use the %s \"%s\", which is owned by neither the rule's owner nor a "
+					errmsg("a rule cannot use the %s %s, which is owned by neither the rule's owner nor a "
 						   "superuser",
 						   code,
 						   quote_qualified_identifier(get_namespace_name(get_rel_namespace(lfirst_oid(cell))),

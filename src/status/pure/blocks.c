@@ -150,7 +150,7 @@ static const Block table[] = {
 	{HA_BLOCK_CLOSED,
 	 "closed",
 	 {"hot_standby is off, so logins cannot be tested", "hot_standby 已关闭，无法测试登录"},
-	 {"set hot_standby = on on that server, and restart it", "在该节点设置 hot_standby = on 并重启"}},
+	 {"turn on hot_standby on that server, and restart it", "在该节点设置 hot_standby = on 并重启"}},
 	{HA_BLOCK_LEFT_EARLY,
 	 "left_early",
 	 {"it may lack the last leader's final commits", "可能缺少上一任主库最后的提交"},

@@ -30,8 +30,7 @@
 	  "租约已过期：在多数成员应答之前拒绝提交") \
 	X(UNFENCED, HA_NOTE_UNFENCED, INFO, "a majority answers again: commits are acknowledged", \
 	  "多数成员重新应答：恢复确认提交") \
-	X(DEPOSED, HA_NOTE_DEPOSED, WARNING, \
-	  "a higher term has begun: this member, the leader of term #2, has been replaced", \
+	X(DEPOSED, HA_NOTE_DEPOSED, WARNING, "a higher term has begun: this member is no longer the leader of term #2", \
 	  "更高的任期已开始：本节点不再是任期 %2 的主库", \
 	  .stored = "a higher term has begun: this member no longer leads term #2") \
 	X(RESIGNED, HA_NOTE_RESIGNED, WARNING, "the leader $1 resigned in term #2 at $3", \
@@ -212,8 +211,8 @@
 	  .lasts = HA_UNTIL_NEW_LEADER, \
 	  .title = {"a failover of %o can break logical slots", "%o 故障切换时可能损坏逻辑复制槽"}, \
 	  .stored = "a failover can break logical slots: the slot $1 can't be made; raise max_replication_slots") \
-	X(SLOT_BEHIND, HA_EVENT_KIND_SERVER, WARNING, "the copy of slot $1 does not keep up with the leader: %2", \
-	  "复制槽 %1 的副本未能与主库保持同步：%2", .stored = "slot $1 does not follow the leader: %2") \
+	X(SLOT_BEHIND, HA_EVENT_KIND_SERVER, WARNING, "slot $1 cannot be synchronized from the leader: %2", \
+	  "无法从主库同步复制槽 %1：%2", .stored = "slot $1 does not follow the leader: %2") \
 	X(SUBSCRIPTION_UNSAFE, HA_EVENT_KIND_SERVER, CRITICAL, \
 	  "a subscription has waited a minute for a standby, and pg_haops.max_failover_loss is not in force: " \
 	  "a failover to that standby before it catches up can skip rows of the publisher", \
@@ -302,7 +301,7 @@
 	  .stored = "commits wait for #4 members, at least #5|, asked for by %1") \
 	X(ASK_PAUSE, HA_EVENT_KIND_REQUEST, INFO, "pause of automatic failover|, requested by %1", \
 	  "暂停自动切换|，请求者 %1", .stored = "pause of automatic failover|, asked for by %1") \
-	X(ASK_RESUME, HA_EVENT_KIND_REQUEST, INFO, "resuming automatic failover|, requested by %1", \
+	X(ASK_RESUME, HA_EVENT_KIND_REQUEST, INFO, "resumption of automatic failover|, requested by %1", \
 	  "恢复自动切换|，请求者 %1", .stored = "end of the pause of automatic failover|, asked for by %1") \
 	X(ASK_SWITCHOVER, HA_EVENT_KIND_REQUEST, INFO, "switchover to member \"%2\"|, requested by %1", \
 	  "计划切换到成员 \"%2\"|，请求者 %1", .stored = "switchover to member \"%2\"|, asked for by %1") \

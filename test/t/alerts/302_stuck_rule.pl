@@ -60,8 +60,7 @@ my %code = (
 for my $what ('the view m.o', 'the row-level security policy of m.o', 'the foreign table m.o',
 	'the foreign table m.child', 'the extended statistics of m.o')
 {
-	my $quoted = $what =~ s/(\S+)$/"$1"/r;
-	my $refusal = $what =~ /policy/ ? qr/affected by row-level security/ : qr/a rule cannot use \Q$quoted\E/;
+	my $refusal = $what =~ /policy/ ? qr/affected by row-level security/ : qr/a rule cannot use \Q$what\E/;
 
 	sql("SET ROLE mallory; $code{$what}; GRANT SELECT ON m.o TO PUBLIC");
 	$cluster->until_true(sub { state_of('of_mallory') =~ $refusal }, "$what is refused");

@@ -83,7 +83,7 @@ $backup->until_received;
 my $open = $backup->sql('SELECT pg_walfile_name(pg_current_wal_lsn())');
 HaBackup::flip_byte("$dir/n1/pg_wal/$open", 100);
 kill 'KILL', $backup->processes->{pg_receivewal};
-$cluster->until_logged('backup', qr/sent different WAL for .* than before/);
+$cluster->until_logged('backup', qr/WAL in .* differs from what was received earlier/);
 
 my $valid = "SELECT datconnlimit || ' ' || (pg_database_size(oid) > 0) FROM pg_database WHERE datname = 'victim'";
 is($backup->ask_at($before, $valid), '-1 true', 'a time before DROP DATABASE gives the database');

@@ -31,12 +31,13 @@ $cluster->until_true(sub { (run('status', here('n2')))[1] =~ /the pause ends aut
 
 $cluster->run_ok('pg_ctl', '-D', $cluster->data('n1'), '-l', $cluster->dir . '/n1.log', '-w', 'restart');
 is($cluster->until_writable(20), 'n1', 'restarted with pg_ctl, the same server takes writes again');
-is($cluster->sql('n1', 'SELECT haops.resume()'), 'resuming automatic failover', 'resume works');
+is($cluster->sql('n1', 'SELECT haops.resume()'), 'resumption of automatic failover', 'resume works');
 
 $cluster->sql('n1', "ALTER SYSTEM SET pg_haops.pause_limit = '2s'");
 $cluster->sql('n1', 'SELECT pg_reload_conf(), haops.pause()');
 $cluster->until_true(sub { !$cluster->status('n2')->{paused} }, 'the pause is over');
-like((run('status', '--events', here('n2')))[1], qr/resuming automatic failover, requested by pg_haops\.pause_limit/,
+like((run('status', '--events', here('n2')))[1],
+	qr/resumption of automatic failover, requested by pg_haops\.pause_limit/,
 	'a forgotten pause ends by itself');
 $cluster->sql('n1', 'ALTER SYSTEM RESET pg_haops.pause_limit');
 $cluster->sql('n1', 'SELECT pg_reload_conf()');

@@ -145,8 +145,8 @@ CREATE VIEW public.orders AS SELECT public.loot() AS state;
 GRANT SELECT ON public.orders TO haops_alerts;
 SQL
 like(sql("SELECT p::text FROM haops.preview_alert('orders') AS p"),
-	qr/a rule cannot use the view ""public.orders"", which is owned by neither the rule's owner nor a superuser/,
+	qr/a rule cannot use the view public.orders, which is owned by neither the rule's owner nor a superuser/,
 	'haops.preview_alert() calls no function behind a view that belongs to another role');
 like($cluster->until_true(sub { sql("SELECT why FROM haops.alert_evaluation WHERE rule = 'orders' AND NOT known") },
-	'the rule is evaluated'), qr/cannot use the view "public.orders"/, 'nor does the worker');
+	'the rule is evaluated'), qr/cannot use the view public.orders/, 'nor does the worker');
 done_testing();

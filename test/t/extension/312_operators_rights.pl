@@ -31,7 +31,7 @@ told($_, qr/pause of automatic failover, requested by user $account from 127\.0\
 my $alice = 'SET SESSION AUTHORIZATION alice';
 $cluster->sql($standby, "$alice; SELECT haops.resume()");
 $cluster->sql($leader, "$alice; SELECT haops.set_priority('$standby', 70)");
-told($_, qr/resuming automatic failover, requested by role alice from/) for $leader, $standby;
+told($_, qr/resumption of automatic failover, requested by role alice from/) for $leader, $standby;
 told($standby, qr/priority 70 for member "$standby", requested by role alice from/);
 my $refused = $cluster->sql_or_error($leader, "$alice; SELECT haops.set_sync(2, 3)");
 ok(!defined $refused, 'a change that is refused');

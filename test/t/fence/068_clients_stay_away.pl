@@ -36,7 +36,7 @@ ok($cluster->until_true(sub { $cluster->sql($new, $streams) }, 'it moves', 20), 
 ok($cluster->until_true(sub { !kill 0, $pid }, 'it ends', 10), 'the session from before the promotion is ended');
 
 kill 'CONT', $worker;
-$cluster->until_logged($old, qr/this member, the leader of term \d+, has been replaced/);
+$cluster->until_logged($old, qr/this member is no longer the leader of term \d+/);
 my ($status, $out, $err) = $cluster->run('psql', '-XAtq', '-d', "$servers dbname=postgres", '-c',
 	'INSERT INTO t VALUES (1)');
 is($status, 0, 'a client passes the deposed primary by') or diag $err;

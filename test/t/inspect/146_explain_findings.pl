@@ -105,7 +105,7 @@ is(found('SELECT k FROM parts WHERE v = 5'),
 	'ST16 partitions are one finding, without a statement that would keep all writers waiting');
 like(found('SELECT k FROM parts WHERE v = 5', 'advice'), qr/create an index on \(v\) CONCURRENTLY on each partition/,
 	'ST16 ... but with advice');
-like(found('SELECT k FROM parts WHERE v = 6', 'figure'), qr/and 1 more similar node/,
+like(found('SELECT k FROM parts WHERE v = 6', 'figure'), qr/similar plan nodes: 1 more/,
 	'ST16 which says how many they are');
 like(found('SELECT t FROM big WHERE many = 9', "string_agg(figure, ';')"), qr/estimated: 5 rows of 100000/,
 	'ST16 the figure is an estimate, and says so');

@@ -126,7 +126,7 @@ for my $name ($cluster->names)
 		sub { $cluster->sql_or_error($name, 'SELECT 1 FROM pg_replication_slots HAVING count(catalog_xmin) = 0') },
 		"nothing holds up VACUUM on $name");
 }
-unlike($cluster->logs, qr/does not keep up with the leader/, 'nothing went wrong on the way');
+unlike($cluster->logs, qr/cannot be synchronized from the leader/, 'nothing went wrong on the way');
 
 undef $_ for $subscriber, $cluster;
 done_testing();

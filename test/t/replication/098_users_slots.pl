@@ -27,7 +27,7 @@ ok($cluster->until_true(sub { slot('n2', 'unused') eq slot('n1', 'unused') }, 'i
 	"a standby's slot without a consumer gives way to the leader's");
 is(slot('n2', 'used'), $position, 'one that has had a consumer stays');
 ok($cluster->until_logged('n2',
-		qr/the copy of slot used does not keep up with the leader: this standby has its own slot/),
+		qr/slot used cannot be synchronized from the leader: this standby has its own slot/),
 	'and the conflict is reported');
 
 my $state = "SELECT state FROM haops.cluster WHERE member = 'n2'";

@@ -402,7 +402,7 @@ put_finding(FunctionCallInfo fcinfo, const HaStatement *statement, const HaFindi
 	ha_row_add_text(&row, finding->object);
 	ha_row_add_text(&row,
 					finding->more == 0 ? finding->figure :
-										 psprintf("%s; and %d more similar nodes", finding->figure, finding->more));
+										 psprintf("%s; similar plan nodes: %d more", finding->figure, finding->more));
 	ha_row_add_text(&row, finding->advice);
 	ha_row_add_text(&row, finding->statement);
 	ha_row_put(fcinfo, &row);
