@@ -46,7 +46,9 @@ ha_newcomer_clashes(const HaMember *member, const HaMember *other, HaFault *faul
 
 	ha_clone_slot_name(member->name, slot);
 	ha_clone_slot_name(other->name, other_slot);
-	if (strcmp(slot, other_slot) == 0)
+	if (strcmp(member->name, other->name) == 0)
+		ha_fault(fault, hint, "member name \"%s\" is already in use", member->name);
+	else if (strcmp(slot, other_slot) == 0)
 		ha_fault(fault, hint,
 				 "the name \"%s\" conflicts with member %s: names must differ in more than case, - "
 				 "and _",

@@ -114,10 +114,10 @@ static const Words words[HA_CLUSTER_EVENT_COUNT] = {
 									  {"A hook command that %o runs when its role changes did not succeed.",
 									   "%o 在角色变化时执行的命令没有正常结束。"},
 									  "pg_haops events"},
-	[HA_CLUSTER_EVENT_DRILL] = {{"the restore drill has passed", "恢复演练通过"},
+	[HA_CLUSTER_EVENT_DRILL] = {{"the restore drill passed", "恢复演练通过"},
 								{"A backup was restored, started and checked.", "备份已成功恢复、启动并通过检查。"},
 								NULL},
-	[HA_CLUSTER_EVENT_FAILOVER_DRILL] = {{"the failover drill has passed", "容灾演练通过"},
+	[HA_CLUSTER_EVENT_FAILOVER_DRILL] = {{"the failover drill passed", "容灾演练通过"},
 										 {"The drill made the leader fail. The failover succeeded, and all members "
 										  "are back.",
 										  "已人为制造主库故障，切换成功，所有成员均已恢复。"},

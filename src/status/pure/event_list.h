@@ -156,8 +156,8 @@
 				 "has caught up with one.", \
 				 "该节点的数据被还原过，或丢失了 WAL。追上主库之前，该节点不会成为主库。"}, \
 	  .stored = "its data is older than it was: the WAL ends at $1 on timeline #2, and went to $3 on timeline #4") \
-	X(MISCONFIGURED, HA_EVENT_KIND_SERVER, WARNING, "this member is not fit to restart or to take over: %1", \
-	  "本节点不满足重启或接管的条件：%1", .explains = HA_BLOCK_MISCONFIGURED, \
+	X(MISCONFIGURED, HA_EVENT_KIND_SERVER, WARNING, "the member is not fit to restart or to take over: %1", \
+	  "该节点不满足重启或接管的条件：%1", .explains = HA_BLOCK_MISCONFIGURED, \
 	  .stored = "its configuration files have errors: %1") \
 	X(CONFIG_READABLE, HA_EVENT_KIND_SERVER, INFO, "configuration files are valid again", "配置文件已恢复正常", \
 	  .stored = "its configuration files can be read again") \
@@ -174,11 +174,11 @@
 	X(SETTINGS_IN_FORCE, HA_EVENT_KIND_SERVER, INFO, "settings managed by pg_haops are in force again", \
 	  "pg_haops 管理的参数已重新生效", .stored = "the settings that pg_haops keeps are in force again") \
 	X(WOULD_LOCK_OUT, HA_EVENT_KIND_SERVER, WARNING, \
-	  "after a failover, this member would not serve clients as the leader does: %1", \
-	  "切换到本节点后，客户端将无法像现在一样访问：%1", .explains = HA_BLOCK_MISCONFIGURED, \
+	  "after a failover, the member would not serve clients as the leader does: %1", \
+	  "切换到该节点后，客户端将无法像现在一样访问：%1", .explains = HA_BLOCK_MISCONFIGURED, \
 	  .stored = "it would not serve as the leader does: %1") \
 	X(WOULD_ADMIT, HA_EVENT_KIND_SERVER, INFO, \
-	  "after a failover, this member would accept the leader's clients again", "本节点已能接受主库现有客户端的连接", \
+	  "after a failover, the member would accept the leader's clients again", "该节点已能接受主库现有客户端的连接", \
 	  .stored = "it would admit the leader's clients again") \
 	X(LOCKS_OUT, HA_EVENT_KIND_SERVER, CRITICAL, "new leader may lock clients out: %1", "新主库可能拒绝客户端：%1", \
 	  .lasts = HA_UNTIL_MEMBER_LEADS, \

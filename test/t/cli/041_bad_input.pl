@@ -150,7 +150,7 @@ sub join_words
 }
 
 refused('the wrong key', 1, 'uses a different key', "$dir/n3", join_words(key => "$dir/foreign"));
-refused('a name that is taken', 1, 'the name "n2" conflicts with member n2', "$dir/n3", join_words(name => 'n2'));
+refused('a name that is taken', 1, 'member name "n2" is already in use', "$dir/n3", join_words(name => 'n2'));
 refused('a name like another', 1, 'conflicts with member n2: names must differ in more than case', "$dir/n3",
 	join_words(name => 'N2'));
 refused('a peer address that is taken', 1, 'is already used by member n2', "$dir/n3",

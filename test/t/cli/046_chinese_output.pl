@@ -64,7 +64,7 @@ $cluster->until_true(sub { (pg_haops('n1', 'events'))[1] =~ /not fit to restart 
 	'n2 reports its configuration');
 is((pg_haops('n1', 'pause'))[0], 0, 'failover is paused');
 $said = all_in_chinese('n2', 'misconfigured');
-like($said->{events}, qr/本节点不满足重启或接管的条件：.*max_wal_senders/, 'the reason is shown');
+like($said->{events}, qr/该节点不满足重启或接管的条件：.*max_wal_senders/, 'the reason is shown');
 is((pg_haops('n1', 'resume'))[0], 0, 'failover is resumed');
 
 $cluster->stop('n2');

@@ -28,7 +28,7 @@ $cluster->until_true(sub { $cluster->sql($_, "SELECT count(*) FROM pg_replicatio
 	'its slot is copied') for @others;
 
 $cluster->run_ok('sed', '-i', '1i wrk_mem = 64MB', $cluster->data($old) . '/postgresql.conf');
-$cluster->until_logged($old, qr/this member is not fit to restart or to take over/);
+$cluster->until_logged($old, qr/the member is not fit to restart or to take over/);
 my $worker = $cluster->ha_worker($old);
 kill 'STOP', $worker;
 my $new = $cluster->until_writable(20, @others);

@@ -13,7 +13,7 @@ sub edit { return $cluster->run_ok('sed', '-i', $_[1], $cluster->data($_[0]) . '
 sub misspell
 {
 	edit($_[0], '$a ' . join('\n', map { "wrk_mem$_ = 64MB" } 1 .. 20));    # as from another release
-	return $cluster->until_logged($_[0], qr/this member is not fit to restart or to take over/);
+	return $cluster->until_logged($_[0], qr/the member is not fit to restart or to take over/);
 }
 
 $cluster->until_streaming($_, 'n1') for qw(n2 n3);

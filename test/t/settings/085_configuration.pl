@@ -26,14 +26,14 @@ sub mend { return $cluster->run_ok('sed', '-i', 's/^wrk_mem.*//', $cluster->data
 
 $cluster->until_streaming($_, $leader) for $other, $third;
 misspell($leader);
-my $told = qr/^$leader: this member is not fit to restart or to take over: .*"wrk_mem" in file .* line \d+$/m;
+my $told = qr/^$leader: the member is not fit to restart or to take over: .*"wrk_mem" in file .* line \d+$/m;
 $cluster->until_true(sub { $status->() =~ $told }, 'status names the line');
 my ($code, $out, $err) = $cluster->run('pg_haops', 'switchover', '--data', $cluster->data($leader));
 is($code, 1, 'the leader does not hand over');
 like($err, qr/the leader's configuration files have errors: its server would not start again/, 'and says why');
 mend($leader);
 misspell($third);
-$cluster->until_true(sub { $status->() =~ /^$third: this member is not fit to restart or to take over/m }, 'a standby');
+$cluster->until_true(sub { $status->() =~ /^$third: the member is not fit to restart or to take over/m }, 'a standby');
 ($code, $out, $err) = $cluster->run('pg_haops', 'switchover', '--to', $third, '--data', $cluster->data($leader));
 is($code, 1, 'nor to such a standby') or diag $out;
 mend($third);

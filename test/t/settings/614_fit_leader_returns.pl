@@ -8,7 +8,7 @@ my $cluster = HaOps->new(nodes => 2, witnesses => 1);
 
 is($cluster->until_writable, 'n1', 'n1 leads');
 $cluster->sql('n2', $_) for 'ALTER SYSTEM SET default_transaction_read_only = on', 'SELECT pg_reload_conf()';
-$cluster->until_logged('n2', qr/this member would not serve clients as the leader does/);
+$cluster->until_logged('n2', qr/the member would not serve clients as the leader does/);
 $cluster->stop('n1');
 $cluster->pass_time(3);
 $cluster->start('n1');
