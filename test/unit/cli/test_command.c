@@ -122,7 +122,7 @@ test_unknown(void **state)
 
 	(void) state;
 	assert_false(READ(&closed, "--nonsense", "1"));
-	misused(code, "\"--nonsense\" is not understood");
+	misused(code, "unrecognized argument \"--nonsense\"");
 }
 
 static void
@@ -133,7 +133,7 @@ test_missing_value(void **state)
 
 	(void) state;
 	assert_false(READ(&closed, "--text"));
-	misused(code, "\"--text\" is not understood");
+	misused(code, "option \"--text\" requires a value (WORD)");
 }
 
 static void
@@ -144,7 +144,7 @@ test_value_for_flag(void **state)
 
 	(void) state;
 	assert_false(READ(&closed, "--flag=yes"));
-	misused(code, "is not understood");
+	misused(code, "unrecognized argument \"--flag=yes\"");
 }
 
 static void
@@ -155,7 +155,7 @@ test_twice(void **state)
 
 	(void) state;
 	assert_false(READ(&closed, "--text", "a", "--text", "b"));
-	misused(code, "--text was given twice");
+	misused(code, "--text was specified twice");
 }
 
 static void
@@ -199,7 +199,7 @@ test_words(void **state)
 
 	(void) state;
 	assert_false(READ(&closed, "word"));
-	misused(code, "\"word\" is not understood");
+	misused(code, "unrecognized argument \"word\"");
 	assert_false(READ(&open_ended, "word"));
 	assert_false(READ(&closed, "--flag", "--", "word"));
 	assert_true(READ(&open_ended, "--flag", "--", "/bin/x", "--text"));
@@ -219,7 +219,7 @@ test_help(void **state)
 	assert_true(said("output", "Usage: pg_haops test [OPTION]..."));
 	assert_true(said("output", "  --text WORD               a word\n"));
 	assert_true(said("output", "another\n                            on two lines\n"));
-	assert_true(said("output", "  --help                    show this; so does -h\n"));
+	assert_true(said("output", "  --help                    show this help (also -h)\n"));
 }
 
 static void

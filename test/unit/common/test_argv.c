@@ -87,7 +87,7 @@ test_refuses(void **state)
 	refuses("/x >f", "shell");
 	refuses("/x `id`", "shell");
 	refuses("/x *", "shell");
-	refuses("/x a b c d e f g h i j k l m n o p q r s t u v w x y z 1 2 3 4 5 6", "words");
+	refuses("/x a b c d e f g h i j k l m n o p q r s t u v w x y z 1 2 3 4 5 6", "too many arguments");
 	memset(longest, 'a', sizeof(longest) - 1);
 	longest[0] = '/';
 	longest[sizeof(longest) - 1] = '\0';

@@ -109,7 +109,7 @@ test_no_such_program(void **state)
 	assert_true(ha_child_start(&child, argv, environment, 1000, ha_clock_now()));
 	await();
 	assert_int_equal(child.exit_code, 127);
-	output_is("there is no such program");
+	output_is("the program or its interpreter does not exist");
 }
 
 /* Much more than is kept, and than a pipe holds: it must not block. */

@@ -168,7 +168,7 @@ test_claim(void **state)
 	if (lchown(path, 65534, (gid_t) -1) != 0 || geteuid() != 0)
 		return;
 	assert_false(ha_private_claim(folder.path, &fault));
-	assert_non_null(strstr(fault.text, "holds files of another account"));
+	assert_non_null(strstr(fault.text, "contains files that belong to another account"));
 }
 
 int

@@ -112,7 +112,7 @@ test_starts_again(void **state)
 			kill(helper.child.pid, SIGSTOP);
 		ha_helper_kill(&helper);
 		await_end();
-		assert_string_equal(helper.error, "pg_haops echo was ended by signal 9");
+		assert_string_equal(helper.error, "pg_haops echo was terminated by signal 9");
 		now = ha_clock_now();
 		assert_true(ha_helper_wait_ms(&helper, now) > last_ms);
 		last_ms = ha_helper_wait_ms(&helper, now) + 50;
@@ -126,11 +126,12 @@ test_says_why_it_ended(void **state)
 	(void) state;
 	begin("fails");
 	await_end();
-	assert_string_equal(helper.error, "pg_haops fails ended with status 3: it can not work");
+	assert_string_equal(helper.error, "pg_haops fails exited with code 3: it can not work");
 	ha_helper_stop(&helper);
 	assert_true(ha_helper_init(&helper, "/nonexistent/pg_haops", "send"));
 	await_end();
-	assert_string_equal(helper.error, "pg_haops send ended with status 127: there is no such program");
+	assert_string_equal(helper.error,
+						"pg_haops send exited with code 127: the program or its interpreter does not exist");
 	ha_helper_stop(&helper);
 }
 
@@ -144,7 +145,7 @@ test_inherits_nothing(void **state)
 	begin("open");
 	await_end();
 	close(fd);
-	assert_non_null(strstr(helper.error, "status 1: 4\\nSigIgn:\\t0000000"));
+	assert_non_null(strstr(helper.error, "code 1: 4\\nSigIgn:\\t0000000"));
 	assert_int_equal(helper.error[strlen(helper.error) - 1], '1');
 	ha_helper_stop(&helper);
 }

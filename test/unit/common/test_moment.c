@@ -62,7 +62,7 @@ test_a_change_of_summer_time_is_refused(void **state)
 	assert_int_equal(parsed("2026-10-25 02:30", &fault), 0);
 	assert_non_null(strstr(fault.text, "twice"));
 	assert_int_equal(parsed("2026-03-29 02:30", &fault), 0);
-	assert_non_null(strstr(fault.text, "never"));
+	assert_non_null(strstr(fault.text, "does not occur"));
 	assert_int_not_equal(parsed("2026-10-25 02:30+02", &fault), 0);
 }
 

@@ -107,13 +107,13 @@ test_ends(void **state)
 	assert_false(run_shell("echo why; exit 3", (HaProcessJob){0}, &heard, &end));
 	assert_int_equal(end.exit_code, 3);
 	ha_process_end_text(&end, text, sizeof(text));
-	assert_string_equal(text, "ended with exit code 3: why");
+	assert_string_equal(text, "exited with code 3: why");
 
 	assert_false(run_shell("kill -9 $$", (HaProcessJob){0}, &heard, &end));
 	assert_int_equal(end.signal, SIGKILL);
 	assert_int_equal(end.exit_code, -1);
 	ha_process_end_text(&end, text, sizeof(text));
-	assert_string_equal(text, "was ended by signal 9");
+	assert_string_equal(text, "was terminated by signal 9");
 }
 
 static void
@@ -126,7 +126,7 @@ test_not_there(void **state)
 	(void) state;
 	assert_false(ha_process_run(&job, &end));
 	assert_int_equal(end.exit_code, 127);
-	assert_string_equal(end.tail, "there is no such program");
+	assert_string_equal(end.tail, "the program or its interpreter does not exist");
 }
 
 /* At the deadline it ends, and so does what it started; whoever ignores SIGTERM too. */
@@ -213,7 +213,7 @@ test_given_up(void **state)
 	assert_false(run_shell("echo begun; sleep 60", (HaProcessJob){.go_on = refuse}, &heard, &end));
 	assert_true(end.given_up && !end.timed_out && !end.interrupted);
 	ha_process_end_text(&end, text, sizeof(text));
-	assert_string_equal(text, "was given up: begun");
+	assert_string_equal(text, "was canceled: begun");
 }
 
 /* Told to end, we end it at once, and say so. In a child: the signals stay caught. */

@@ -131,7 +131,7 @@ test_refuses_open_folders(void **state)
 	(void) state;
 	hold("x", 1, 0600);
 	assert_int_equal(chmod(folder, 0777), 0);
-	refuses("everybody");
+	refuses("writable by all users");
 	assert_int_equal(chmod(folder, 0700), 0);
 	assert_null(ha_secret_read(path, text, sizeof(text)));
 }

@@ -70,9 +70,9 @@ static void
 test_lease_and_gate(void **state)
 {
 	(void) state;
-	VIOLATED(follower, node.lease_until_us = 1, "only a leader that has opened has a lease");
-	VIOLATED(leader, node.role = HA_ROLE_OPENING, "only a leader that has opened has a lease");
-	VIOLATED(follower, node.gate.open = true, "only a leader that has opened has an open gate");
+	VIOLATED(follower, node.lease_until_us = 1, "only a leader that accepts writes has a lease");
+	VIOLATED(leader, node.role = HA_ROLE_OPENING, "only a leader that accepts writes has a lease");
+	VIOLATED(follower, node.gate.open = true, "only a leader that accepts writes has an open gate");
 	VIOLATED(leader, node.gate.rule[0].sync_set |= ha_set_of(9), "the synchronous standbys in the gate are members");
 }
 
@@ -82,7 +82,7 @@ test_elections(void **state)
 	(void) state;
 	VIOLATED(candidate, node.phase = HA_PHASE_NONE, "only a candidate campaigns");
 	VIOLATED(follower, node.phase = HA_PHASE_PREVOTE, "only a candidate campaigns");
-	VIOLATED(candidate, node.granted |= ha_set_of(9), "only voters elect");
+	VIOLATED(candidate, node.granted |= ha_set_of(9), "only the votes of voters are counted");
 	VIOLATED(candidate, node.upstream = 1, "a member receives no WAL while it votes, campaigns or leads");
 	VIOLATED(leader, node.leader = 1, "a term has one leader, which voted for itself");
 	VIOLATED(leader, node.hard.voted_for = 1, "a term has one leader, which voted for itself");

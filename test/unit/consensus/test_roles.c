@@ -9,6 +9,7 @@
 #include "consensus/pure/note.h"
 #include "consensus/pure/roles.h"
 #include "status/pure/event_catalog.h"
+#include "status/pure/event_stored.h"
 
 /*
  * The roles that can be reached from this one, itself included, as bits. That an assertion may fail (HOLD) is no way
@@ -155,12 +156,14 @@ test_sentences(void **state)
 	{
 		const char *sentence = ha_roles_table[i].sentence;
 		HaNote note = {.kind = HA_NOTE_ROLE, .sentence = sentence};
+		HaEventRecord record = ha_event_of_note(&note, NULL);
 		char text[256];
 
 		assert_non_null(sentence);
 		assert_true(strlen(sentence) > 10 && sentence[strlen(sentence) - 1] != '.');
 		ha_note_text(&note, NULL, text, sizeof(text));
-		assert_string_equal(text, sentence);
+		assert_string_equal(text, ha_event_stored_detail(sentence));
+		assert_string_equal(ha_event_message(&record, HA_LANGUAGE_EN).text, sentence);
 	}
 }
 

@@ -567,7 +567,7 @@ static void
 exit_42(void *self, const char *text)
 {
 	(void) self;
-	_exit(strstr(text, "the state can not be saved") != NULL ? 42 : 1);
+	_exit(strstr(text, "could not save the member state") != NULL ? 42 : 1);
 }
 
 static void

@@ -113,7 +113,7 @@ test_impossible(void **state)
 	assert_int_equal(ha_spool_read(path, back, &fault), -1);
 	two[0].text[0] = '\n';
 	assert_false(ha_spool_write(path, two, 2, &fault));
-	assert_non_null(strstr(fault.text, "breaks its own rules"));
+	assert_non_null(strstr(fault.text, "an event is invalid"));
 }
 
 static void
@@ -121,9 +121,9 @@ test_where_nothing_can_be_written(void **state)
 {
 	(void) state;
 	assert_false(ha_spool_write("/proc/no/such/place", some, 1, &fault));
-	assert_non_null(strstr(fault.text, "can't be written"));
+	assert_non_null(strstr(fault.text, "could not write"));
 	assert_int_equal(ha_spool_read(directory, back, &fault), -1);
-	assert_non_null(strstr(fault.text, "can't be read"));
+	assert_non_null(strstr(fault.text, "could not read"));
 }
 
 int

@@ -51,8 +51,8 @@ test_english(void **state)
 	assert_string_equal(
 		text,
 		"\U0001F7E0 warning: n1 is down, n2 took over: repair n1 [prod, pg_haops]\n"
-		"n1 has failed, was stopped or is cut off. n2 takes writes. Start n1 again: it rejoins by itself."
-		" Until it is back, the next failure would not fail over.\n"
+		"n1 failed, was stopped or is unreachable. n2 now accepts writes. Start n1 again; it will rejoin automatically."
+		" Until this member is back, another failure would not trigger a failover.\n"
 		"Time: 2026-11-22 18:31:07 +08:00\n"
 		"Run: pg_haops status\n"
 		"event 2/5/17, sent by n2");
@@ -69,10 +69,11 @@ test_chinese(void **state)
 	ha_card_text(&card, 0, text, sizeof(text));
 	assert_string_equal(text,
 						"\U0001F7E0 警告：n1 已宕机，n2 已接管：请修复 n1 [prod, pg_haops]\n"
-						"n1 故障、被停止或失联。n2 已接受写入。重新启动 n1 后，它会自动重新加入。"
-						"在它恢复之前，下一次故障将无法自动切换。\n"
+						"n1 发生故障、被停止或失联。n2 已开始接受写入。"
+						"请重新启动 n1，启动后会自动重新加入。"
+						"该成员恢复之前，再次发生故障将无法自动切换。\n"
 						"时间: 2026-11-22 18:31:07 +08:00\n"
-						"执行: pg_haops status\n"
+						"执行: pg_haops status --language zh\n"
 						"事件 2/5/17，由 n2 发送");
 }
 
@@ -129,8 +130,9 @@ test_discarded_commits(void **state)
 		context.language = (HaLanguage) language;
 		ha_card_make(&card, &event, &context);
 		assert_int_equal(card.colour, HA_CARD_RED);
-		assert_non_null(strstr(card.title, language == HA_LANGUAGE_ZH ? "n2 的 19124 个提交" : "19124 commits of n2"));
-		assert_non_null(strstr(card.detail, language == HA_LANGUAGE_ZH ? "已保留在 /a/lost/1" : "kept in /a/lost/1"));
+		assert_non_null(
+			strstr(card.title, language == HA_LANGUAGE_ZH ? "n2 上的 19124 个提交" : "19124 commits on n2"));
+		assert_non_null(strstr(card.detail, language == HA_LANGUAGE_ZH ? "已保留在 /a/lost/1" : "saved in /a/lost/1"));
 		ha_notification_of_event(&notification, &event, &context);
 		assert_non_null(strstr(notification.description, "/a/lost/1"));
 	}
@@ -173,7 +175,7 @@ test_late(void **state)
 	context.wall_us = record.key.wall_us + INT64_C(600) * 1000 * 1000;
 	ha_card_make(&card, &event, &context);
 	ha_card_text(&card, 0, text, sizeof(text));
-	assert_non_null(strstr(text, "18:31:07 +08:00 (late, now 2026-11-22 18:41:07 +08:00)"));
+	assert_non_null(strstr(text, "18:31:07 +08:00 (delivered late, at 2026-11-22 18:41:07 +08:00)"));
 }
 
 static void
@@ -310,7 +312,7 @@ test_words_of_others(void **state)
 	record.kind = HA_EVENT_KIND_HOOK;
 	set_stored_text(&record, "hook promote ended with status 1 after 2 ms: token=secret");
 	ha_card_make(&card, &event, &context);
-	assert_string_equal(card.detail, "hook promote ended with status 1 after 2 ms");
+	assert_string_equal(card.detail, "hook promote exited with status 1 after 2 ms");
 
 	event.kind = HA_CLUSTER_EVENT_TROUBLE;
 	record.kind = HA_EVENT_KIND_SERVER;

@@ -61,8 +61,8 @@ test_wrong(void **state)
 	refuses("type = fax\n", "line 1, type");
 	refuses("type = feishu\nurl = http://example.com/SEC\n", "ops.conf");
 	refuses("type = feishu\nsecret SECabc\n", "line 2: a line must have");
-	refuses("type = feishu\nsecret SECabc=\n", "line 2: there is no key of that name");
-	refuses("type = feishu\nsec = SECabc\n", "line 2, sec: there is no key of that name");
+	refuses("type = feishu\nsecret SECabc=\n", "line 2: unknown key");
+	refuses("type = feishu\nsec = SECabc\n", "line 2, sec: unknown key");
 	refuses("type = feishu\nurl = https://example.com/SEC\nfallback = ops\n", "its own fallback");
 	refuses("type = feishu\nurl = https://example.com/SEC\nfallback_after = 99999999999999999999\n", "86400");
 	refuses("type = mail\nurl = smtps://example.com:465\nfrom = a@b\nto = a@b>\n", "mail addresses");
@@ -96,11 +96,11 @@ test_as_typed(void **state)
 
 	refuses(FEISHU "secret = 'SEC", "line 3, secret: the closing quote");
 	refuses(FEISHU "secret = 'SEC' x", "text follows");
-	refuses(FEISHU "secret = SEC#ops", "a comment needs a blank");
-	refuses(FEISHU "secret = “SEC”", "not ASCII");
+	refuses(FEISHU "secret = SEC#ops", "a comment needs a space");
+	refuses(FEISHU "secret = “SEC”", "non-ASCII character");
 	refuses("type =\xC2\xA0mail", "no-break space");
 	refuses(FEISHU "heartbeat = 2d", "86400");
-	refuses(FEISHU "token = SEC", "for the type webhook");
+	refuses(FEISHU "token = SEC", "requires type = webhook");
 	refuses(FEISHU "proxy = u:SEC@host", "http://HOST:PORT");
 	refuses("\xFF\xFEt", "UTF-16");
 }

@@ -285,7 +285,7 @@ test_webhook_of_version_4(void **state)
 	root = json_loads(body, JSON_REJECT_DUPLICATES, NULL);
 	alert = json_array_get(json_object_get(root, "alerts"), 1);
 	assert_string_equal(json_string_value(part_of(alert, "annotations", "summary")),
-						"no-leader has ended, and failover follows it");
+						"no-leader has ended, and was followed by failover");
 	json_decref(root);
 }
 
@@ -336,12 +336,13 @@ test_answers(void **state)
 	judges(HA_CHANNEL_SLACK, 400, "invalid_payload", HA_VERDICT_PLAIN, "400");
 	judges(HA_CHANNEL_SLACK, 403, "invalid_token", HA_VERDICT_BROKEN, "403");
 	judges(HA_CHANNEL_WEBHOOK, 204, "", HA_VERDICT_DELIVERED, "taken");
-	judges(HA_CHANNEL_WEBHOOK, 200, "\"{\\\"errcode\\\":0}\\n{\\\"code\\\":19021}\"", HA_VERDICT_BROKEN, "pass it on");
-	judges(HA_CHANNEL_WEBHOOK, 200, "\"钉钉接口未配置未开启状态\"", HA_VERDICT_BROKEN, "pass it on");
+	judges(HA_CHANNEL_WEBHOOK, 200, "\"{\\\"errcode\\\":0}\\n{\\\"code\\\":19021}\"", HA_VERDICT_BROKEN,
+		   "could not forward");
+	judges(HA_CHANNEL_WEBHOOK, 200, "\"钉钉接口未配置未开启状态\"", HA_VERDICT_BROKEN, "could not forward");
 	judges(HA_CHANNEL_WEBHOOK, 200, "{\"a\":[{\"code\":11201}],\"b\":\",errcode:1 punish:\"}", HA_VERDICT_DELIVERED,
 		   "taken");
 	judges(HA_CHANNEL_WEBHOOK, 200, "at /p?token=v1.Zk81xQp0.9fQ2 ok", HA_VERDICT_DELIVERED, "token=... ok");
-	judges(HA_CHANNEL_WEBHOOK, 200, "\"{\\\"code\\\":230002}\"", HA_VERDICT_BROKEN, "pass it on");
+	judges(HA_CHANNEL_WEBHOOK, 200, "\"{\\\"code\\\":230002}\"", HA_VERDICT_BROKEN, "could not forward");
 	judges(HA_CHANNEL_WEBHOOK, 429, "", HA_VERDICT_THROTTLE, "429");
 	judges(HA_CHANNEL_WEBHOOK, 408, "", HA_VERDICT_RETRY, "408");
 	judges(HA_CHANNEL_WEBHOOK, 503, "", HA_VERDICT_RETRY, "503");

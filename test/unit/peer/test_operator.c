@@ -99,7 +99,7 @@ ask_with_another_key(void)
 
 	key.byte[0] ^= 1;
 	CLAIM(call(&key, "127.0.0.1", port_1, LIMIT_US) == NULL);
-	CLAIM(strstr(fault.text, "the key is another") != NULL && fault.hint[0] != '\0');
+	CLAIM(strstr(fault.text, "uses a different key") != NULL && fault.hint[0] != '\0');
 	return true;
 }
 
@@ -172,7 +172,7 @@ test_silence(void **state)
 	listener = ha_socket_listen(&address);
 	assert_true(listener >= 0);
 	assert_null(call(&key, "127.0.0.1", ha_socket_port(listener), 300 * HA_US_PER_MS));
-	assert_non_null(strstr(fault.text, "does not answer in time"));
+	assert_non_null(strstr(fault.text, "did not respond in time"));
 	assert_true(ha_clock_now().mono_us - began_us >= 300 * HA_US_PER_MS);
 	assert_true(ha_clock_now().mono_us - began_us < LIMIT_US);
 	close(listener);

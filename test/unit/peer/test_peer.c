@@ -45,7 +45,7 @@ test_senseless_frames_are_told(void **state)
 	assert_non_null(writer);
 	ha_put_u8(writer, 1);
 	assert_true(ha_peers_end(place[0].peers));
-	WAIT_UNTIL(place_logged(&place[1], "a frame of type 9"));
+	WAIT_UNTIL(place_logged(&place[1], "a message of type 9"));
 	assert_true(place_all_connected(2));
 	place_assert_all_well();
 }
@@ -97,7 +97,7 @@ test_a_member_is_tried_again(void **state)
 	(void) state;
 	ha_peers_close(place[1].peers);
 	place[1].peers = NULL;
-	WAIT_UNTIL(place_logged(&place[0], "member n2 can not be reached"));
+	WAIT_UNTIL(place_logged(&place[0], "could not connect to member n2"));
 	for (int i = 0; i < 100; i++)
 		place_turn(5);
 	begun_us = ha_clock_now().boot_us;
@@ -120,7 +120,7 @@ test_one_direction_is_enough(void **state)
 	WAIT_UNTIL(ha_peers_reaches(place[0].peers) == 0);
 	assert_int_equal(ha_peers_reached_by(place[0].peers), ha_set_of(2));
 	place_assert_all_well();
-	WAIT_UNTIL(place_logged(&place[0], "member n2 can not be reached at 127.0.0.1:1"));
+	WAIT_UNTIL(place_logged(&place[0], "could not connect to member n2 at 127.0.0.1:1"));
 }
 
 /* A member that does not read costs nothing but its own messages. */
@@ -227,7 +227,7 @@ test_operators_are_bounded(void **state)
 		place_turn(5);
 	}
 	assert_int_equal(welcome, HA_PEER_OPERATORS_MAX);
-	assert_true(place_logged(&place[0], "too many operators"));
+	assert_true(place_logged(&place[0], "too many pg_haops commands"));
 
 	/* They keep no member out. */
 	place_open(2, place_self(3, 1));
@@ -318,7 +318,7 @@ test_the_listener_waits_for_its_address(void **state)
 
 	(void) state;
 	place_open_at(2, place_self(3, 1), port);
-	WAIT_UNTIL(place_logged(&place[2], "can not listen"));
+	WAIT_UNTIL(place_logged(&place[2], "could not listen"));
 	assert_int_equal(ha_peers_port(place[2].peers), 0);
 	ha_peers_close(place[1].peers);
 	place[1].peers = NULL;

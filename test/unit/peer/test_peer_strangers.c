@@ -31,7 +31,7 @@ test_garbage_and_a_gigabyte(void **state)
 	ha_session_end(&session);
 	WAIT_UNTIL(stranger_closed(fd, &received));
 	close(fd);
-	assert_true(place_logged(&place[0], "beyond the limit"));
+	assert_true(place_logged(&place[0], "message is too long"));
 
 	fd = stranger_connect(&place[0]);
 	stranger_push(fd, http, sizeof(http) - 1);
@@ -68,14 +68,14 @@ test_wrong_key_and_foreign_cluster(void **state)
 	WAIT_UNTIL(stranger_closed(fd, &received));
 	assert_int_equal(received, 0);
 	close(fd);
-	assert_true(place_logged(&place[0], "holds another key"));
+	assert_true(place_logged(&place[0], "uses a different key"));
 
 	self = place_self(2, 9);
 	self.cluster = sample_uuid(0xC2);
 	fd = stranger_connect(&place[0]);
 	assert_false(stranger_greet(fd, &self, 1, &session));
 	close(fd);
-	assert_true(place_logged(&place[0], "another cluster"));
+	assert_true(place_logged(&place[0], "different clusters"));
 
 	self = place_self(2, 9);
 	self.system_id = 6;
@@ -112,7 +112,7 @@ test_silent_and_slow(void **state)
 	}
 	assert_in_range(ha_clock_now().boot_us - begun_us, HA_PEER_PROOF_US - 500 * HA_US_PER_MS,
 					HA_PEER_PROOF_US + 2000 * HA_US_PER_MS);
-	assert_true(place_logged(&place[0], "did not prove the key in time"));
+	assert_true(place_logged(&place[0], "timed out waiting for authentication"));
 	close(silent);
 	close(slow);
 	place_assert_all_well();
@@ -128,7 +128,7 @@ test_a_crowd(void **state)
 	(void) state;
 	for (int i = 0; i < 100; i++)
 		fd[i] = stranger_connect(&place[0]);
-	WAIT_UNTIL(place_logged(&place[0], "have not proved the key"));
+	WAIT_UNTIL(place_logged(&place[0], "are waiting for authentication"));
 	for (int i = 0; i < 20; i++)
 		place_turn(5);
 	for (int i = 0; i < 100; i++)
@@ -169,7 +169,7 @@ test_a_crowd_from_one_machine(void **state)
 	(void) state;
 	for (int i = 0; i < 3 * HA_PEER_STRANGERS_MAX; i++)
 		fd[i] = connect_from("127.0.0.2", &place[0]);
-	WAIT_UNTIL(place_logged(&place[0], "have not proved the key: that from 127.0.0.2"));
+	WAIT_UNTIL(place_logged(&place[0], "are waiting for authentication: closed the connection from 127.0.0.2"));
 	assert_false(stranger_closed(slow, NULL));
 	close(slow);
 	for (int i = 0; i < 3 * HA_PEER_STRANGERS_MAX; i++)
@@ -190,7 +190,7 @@ test_a_crowd_from_many_machines(void **state)
 		snprintf(host, sizeof(host), "127.0.1.%d", i + 1);
 		fd[i] = connect_from(host, &place[0]);
 	}
-	WAIT_UNTIL(place_logged(&place[0], "have not proved the key: that from 127.0.1."));
+	WAIT_UNTIL(place_logged(&place[0], "are waiting for authentication: closed the connection from 127.0.1."));
 	assert_false(stranger_closed(slow, NULL));
 	close(slow);
 	for (int i = 0; i < 2 * HA_PEER_STRANGERS_MAX; i++)
@@ -239,7 +239,7 @@ test_no_descriptors_left(void **state)
 	tight = before;
 	tight.rlim_cur = (rlim_t) fd[3] + 1;
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &tight), 0);
-	WAIT_UNTIL(place_logged(&place[0], "can not accept"));
+	WAIT_UNTIL(place_logged(&place[0], "could not accept"));
 	for (int i = 0; i < 50; i++)
 		ha_peers_serve(place[0].peers, ha_clock_now().boot_us);
 	place_assert_all_well();
@@ -269,7 +269,7 @@ test_a_copy_is_reported(void **state)
 		assert_true(place_say(&place[1], 1, 5));
 		WAIT_UNTIL(place[0].from.run == 1);
 	}
-	assert_true(place_logged(&place[0], "two processes speak as member number 2"));
+	assert_true(place_logged(&place[0], "two processes claim to be member number 2"));
 	assert_true(place_logged(&place[0], "(run 7)"));
 	ha_session_end(&session);
 	close(fd);

@@ -133,7 +133,7 @@ test_file(void **state)
 	folder_make(&folder);
 	assert_true(ha_files_path(path, folder.path, "postgresql.conf"));
 	assert_false(ha_conffile_set_block(path, "a = 1\n", HA_CONF_END, &fault));
-	assert_non_null(strstr(fault.text, "can't be read"));
+	assert_non_null(strstr(fault.text, "could not read"));
 	folder_write(path, "x = 1\n", 6, 0640);
 	assert_true(ha_conffile_set_block(path, "a = 1\n", HA_CONF_END, &fault));
 	assert_int_equal(stat(path, &about), 0);

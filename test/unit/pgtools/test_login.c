@@ -45,14 +45,14 @@ static void
 test_hint(void **state)
 {
 	static const char *const said[][2] =
-		{{"FATAL:  password authentication failed for user \"haops_replicator\"", "the leader fixes that"},
+		{{"FATAL:  password authentication failed for user \"haops_replicator\"", "the leader resets it"},
 		 {"FATAL:  no pg_hba.conf entry for host \"10.0.0.2\", user \"haops_replicator\"", "pg_hba.conf"},
-		 {"FATAL:  role \"haops_replicator\" is not permitted to log in", "the leader fixes that"},
+		 {"FATAL:  role \"haops_replicator\" is not permitted to log in", "the leader restores it"},
 		 {"FATAL:  sorry, too many clients already", "max_connections"},
 		 {"server does not support SSL, but SSL was required", "ssl = on"},
-		 {"SSL error: certificate verify failed", "not that member"},
+		 {"SSL error: certificate verify failed", "is the expected member"},
 		 {"FATAL:  too many connections for role \"haops_replicator\"", "max_connections"},
-		 {"connection to server at \"10.0.0.1\", port 5432 failed: Connection refused", "firewall let port 5432 in"}};
+		 {"connection to server at \"10.0.0.1\", port 5432 failed: Connection refused", "firewall allows port 5432"}};
 
 	(void) state;
 	for (size_t i = 0; i < sizeof(said) / sizeof(said[0]); i++)

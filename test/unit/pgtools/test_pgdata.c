@@ -215,7 +215,7 @@ test_directory(void **state)
 	(void) state;
 	folder_make(&folder);
 	assert_false(ha_pgdata_major(folder.path, &major, &fault));
-	assert_non_null(strstr(fault.text, "no PG_VERSION"));
+	assert_non_null(strstr(fault.text, "PG_VERSION is missing"));
 	put(&folder, "PG_VERSION", "15\n");
 	assert_true(ha_pgdata_major(folder.path, &major, &fault));
 	assert_int_equal(major, 15);

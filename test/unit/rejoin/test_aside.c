@@ -262,7 +262,7 @@ test_keep_without_room(void **state)
 	assert_string_equal(lost.name, "");
 	lost.needed = true;
 	assert_false(ha_lost_keep(&lost, data, &fault));
-	assert_non_null(strstr(fault.text, "no room"));
+	assert_non_null(strstr(fault.text, "not enough disk space"));
 }
 
 static void

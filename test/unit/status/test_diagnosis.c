@@ -121,7 +121,9 @@ test_causes(void **state)
 	assert_string_equal(diagnose(), "unwell");
 	assert_int_equal(english.problem[0].severity, HA_SEVERITY_CRITICAL);
 	assert_string_equal(chinese.problem[0].cause.text, "需要重新克隆：x");
-	assert_string_equal(english.problem[1].reason, "n2 may not lead: its WAL can't be rewound; needs a clone: x");
+	assert_string_equal(
+		english.problem[1].reason,
+		"n2 cannot become the leader: its data directory cannot be rewound; this member needs a clone: x");
 	assert_false(english.problem[0].redundant);
 	status.summary[1].blocks = HA_BLOCK_DISK_FULL;
 	diagnose();
@@ -186,7 +188,7 @@ test_unreachable_leader(void **state)
 	assert_null(strstr(english.problem[0].remedy, "or stop"));
 	status.config.rule = (HaSyncRule){true, 1, 0xe};
 	diagnose();
-	assert_non_null(strstr(ha_problem_remedy_line(&english.problem[0], HA_LANGUAGE_EN).text, "there; or stop"));
+	assert_non_null(strstr(ha_problem_remedy_line(&english.problem[0], HA_LANGUAGE_EN).text, "; or stop that server"));
 }
 
 static void

@@ -133,9 +133,11 @@ test_discarded_commits_of_old_members(void **state)
 	}
 }
 
+/* When the cut falls into the literal after the reason, the decoder takes what is left of it for part of the reason. */
 static void
 test_cut_anywhere(void **state)
 {
+	static const char literal[] = "; tried again in ";
 	char why[300] = "";
 
 	(void) state;
@@ -143,9 +145,12 @@ test_cut_anywhere(void **state)
 	{
 		HaEventRecord made = HA_EVENT(HA_EV_CANT_REJOIN, why, "60");
 		HaEventRecord read = ha_event_from_text(made.kind, made.severity, made.text);
+		const char *reason = made.text + made.arg[0].start;
+		bool literal_cut = strlen(reason + made.arg[0].length) < strlen(literal);
 
 		assert_int_equal(read.code, HA_EV_CANT_REJOIN);
-		assert_string_equal(ha_event_arg(&read, 1).text, ha_event_arg(&made, 1).text);
+		assert_int_equal(strspn(reason, "x"), made.arg[0].length);
+		assert_string_equal(ha_event_arg(&read, 1).text, literal_cut ? reason : ha_event_arg(&made, 1).text);
 		assert_non_null(strstr(ha_event_message(&read, HA_LANGUAGE_EN).text, ha_event_arg(&made, 1).text));
 	}
 }

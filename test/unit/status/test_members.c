@@ -134,9 +134,9 @@ test_does_not_come_back(void **state)
 						"the leader no longer has the WAL that it needs");
 	status.summary[1].blocks = HA_BLOCK_REJOIN_FAILED;
 	assert_string_equal(ha_members_reason(&status.summary[1], (HaEventLog){4, events, NULL}, HA_LANGUAGE_EN).text,
-						"needs a clone: no common history");
+						"this member needs a clone: no common history");
 	assert_string_equal(ha_members_reason(&status.summary[1], (HaEventLog){1, events, NULL}, HA_LANGUAGE_EN).text,
-						"can't rejoin: no room; tried again in 5 s, if it can't follow");
+						"could not rejoin: no room; retrying in 5 s");
 	assert_string_equal(ha_members_reason(&status.summary[1], (HaEventLog){.count = 0}, HA_LANGUAGE_EN).text,
 						"its last rejoin failed");
 	events[0] = HA_EVENT(HA_EV_MISCONFIGURED, "an old typo");

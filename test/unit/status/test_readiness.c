@@ -8,6 +8,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "status/pure/event_stored.h"
 #include "status/pure/readiness.h"
 #include "test/unit/support/sample.h"
 #include "test/unit/support/events.h"
@@ -185,7 +186,7 @@ test_texts(void **state)
 	(void) state;
 	for (int i = 0; i < HA_READINESS_COUNT; i++)
 	{
-		assert_int_equal(decoded(ha_readiness_text((HaReadiness) i, HA_LANGUAGE_EN)), i);
+		assert_int_equal(decoded(ha_event_stored_detail(ha_readiness_text((HaReadiness) i, HA_LANGUAGE_EN))), i);
 		assert_true(strlen(ha_readiness_text((HaReadiness) i, HA_LANGUAGE_ZH)) > 0);
 	}
 	assert_int_equal(decoded("something else"), HA_READINESS_COUNT);
