@@ -89,7 +89,7 @@ find_database(HaRestore *restore, HaQuestion *question, const char *all, char ki
 		ha_fault(fault,
 				 "write the name as in SQL: SCHEMA.TABLE, with double quotes around names that have capital "
 				 "letters",
-				 "the table did not exist at the restore target");
+				 "the table specified with --table did not exist at the restore target");
 }
 
 bool

@@ -313,6 +313,25 @@ refuse_host(const HaCommand *command)
 	return false;
 }
 
+/* A locale's name such as zh_CN.UTF-8 is accepted too, because that is how people know their language. */
+static bool
+names_language(const char *name, const char *code)
+{
+	return strncasecmp(name, code, 2) == 0 && (name[2] == '\0' || name[2] == '_' || name[2] == '-');
+}
+
+/* The language is looked for first, so that errors in the other options are already in that language. */
+static void
+look_for_language(const HaCommand *command, int argc, char **argv)
+{
+	for (int i = 1; i < argc && find_option(command, "language") >= 0; i++)
+	{
+		if ((strcmp(argv[i - 1], "--language") == 0 && names_language(argv[i], "zh")) ||
+			(strncmp(argv[i], "--language=", 11) == 0 && names_language(argv[i] + 11, "zh")))
+			ha_command_language = HA_LANGUAGE_ZH;
+	}
+}
+
 bool
 ha_command_read(const HaCommand *command, int argc, char **argv, int *operand, HaExit *code)
 {
@@ -321,6 +340,7 @@ ha_command_read(const HaCommand *command, int argc, char **argv, int *operand, H
 	int found;
 
 	list_options(command, known);
+	look_for_language(command, argc, argv);
 	optind = 0;
 	opterr = 0;
 	*code = HA_EXIT_USAGE;
@@ -406,13 +426,6 @@ ha_command_quoted(const char *word)
 	return text;
 }
 
-/* A locale's name such as zh_CN.UTF-8 is accepted too, because that is how people know their language. */
-static bool
-names_language(const char *name, const char *code)
-{
-	return strncasecmp(name, code, 2) == 0 && (name[2] == '\0' || name[2] == '_' || name[2] == '-');
-}
-
 bool
 ha_command_set_language(const HaCommand *command, const char *name, bool json, HaExit *code)
 {
@@ -422,6 +435,7 @@ ha_command_set_language(const HaCommand *command, const char *name, bool json, H
 		return false;
 	}
 	ha_command_language = name != NULL && names_language(name, "zh") && !json ? HA_LANGUAGE_ZH : HA_LANGUAGE_EN;
+	ha_fault_keeps_utf8 = ha_command_language == HA_LANGUAGE_ZH;
 	return true;
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/fault.h"
+#include "common/pure/text.h"
 
 static void
 fill(HaFault *fault, const char *hint, const char *format, va_list args)
@@ -75,9 +76,16 @@ ha_fault_prefix(HaFault *fault, const char *format, ...)
 	return false;
 }
 
+bool ha_fault_keeps_utf8;
+
 void
 ha_fault_clean(char *text)
 {
+	if (ha_fault_keeps_utf8)
+	{
+		ha_text_clean(text);
+		return;
+	}
 	for (char *c = text; *c != '\0'; c++)
 	{
 		if (*c < ' ' || *c > '~')

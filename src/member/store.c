@@ -36,7 +36,8 @@ static const struct
 	[HA_STORE_UNSAFE] = {"the state file belongs to another user, is not a regular file, or is accessible by group "
 						 "or others",
 						 "make the user that runs the member the owner of the file, and set its mode to 0600"},
-	[HA_STORE_BUSY] = {"another process has the state file open", "stop the member that runs on this directory first"},
+	[HA_STORE_BUSY] = {"the member is running: another process has its state file open",
+					   "stop the member that runs on this directory first"},
 	[HA_STORE_FOREIGN] =
 		{"the state file was copied from another member, or was moved here",
 		 "if this member was moved, run pg_haops relocate; if it is a copy, run pg_haops uninstall; to replace the "

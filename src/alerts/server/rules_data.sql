@@ -37,7 +37,7 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{blocked}',
 	'The {kind} belongs to user {username} in database {database}. haops_brief.blockers shows what the lock holder '
 	'is doing, and haops_brief.lock_history shows the sessions that waited.',
-	'{node}：{kind_zh} {session}（应用 {application}）持有 {database} 中 {target} 上的锁，阻塞了 {blocked} 个会话',
+	'{node}：{kind_zh} {session}（应用 {application}）持有数据库 {database} 中 {target} 的锁，阻塞了 {blocked} 个会话',
 	'该{kind_zh}属于数据库 {database} 的用户 {username}。持锁者正在执行的操作见 haops_brief.blockers，'
 	'等待过该锁的会话见 haops_brief.lock_history。',
 	'{remedy};'),

@@ -32,7 +32,7 @@ static const HaOption options[] = {HA_REACH_OPTIONS(reach),
 								   {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"config",
-								  "WHAT [OPTION]...",
+								  "set|reset|edit|history|undo|show|diff|hba ... [OPTION]...",
 								  "  set NAME=VALUE...  applies settings on all nodes, if each accepts them\n"
 								  "  reset NAME...      removes settings, so each node's own files apply again\n"
 								  "  edit               sets and resets settings in your editor\n"

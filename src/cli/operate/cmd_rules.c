@@ -111,7 +111,7 @@ ha_cmd_sync(int argc, char **argv)
 
 	if (!ha_command_read(&sync_command, argc, argv, &operand, &code))
 		return code;
-	if (!ha_command_number(&sync_command, "K", argv[operand], 0, HA_MEMBERS_MAX - 1, &wanted))
+	if (!ha_command_number(&sync_command, "number of standbys", argv[operand], 0, HA_MEMBERS_MAX - 1, &wanted))
 		return HA_EXIT_USAGE;
 	if (least > wanted)
 		return ha_command_misuse(&sync_command, "--at-least cannot be greater than K");
@@ -169,7 +169,7 @@ ha_cmd_priority(int argc, char **argv)
 
 	if (!ha_command_read(&priority_command, argc, argv, &operand, &code))
 		return code;
-	if (!ha_command_number(&priority_command, "N", argv[operand + 1], 0, PRIORITY_MAX, &priority))
+	if (!ha_command_number(&priority_command, "priority", argv[operand + 1], 0, PRIORITY_MAX, &priority))
 		return HA_EXIT_USAGE;
 	if (!ha_reach_open(&reach, &priority_command, &code))
 		return code;

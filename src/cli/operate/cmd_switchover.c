@@ -190,13 +190,15 @@ could_take_over(const HaStatus *leader, HaId target, HaFault *fault)
 	const char *block = row.summary != NULL ? ha_members_next_block(row.summary->blocks, &bit) : NULL;
 
 	if (member == NULL)
-		return ha_fault(fault, "run pg_haops status for details", "%s",
-						ha_readiness_text(ha_readiness(leader, &target), HA_LANGUAGE_EN));
+		return ha_fault(fault, "run pg_haops status for details",
+						"cannot switch over: no standby is running and ready to take over");
+	if (!(member->flags & HA_MEMBER_DATA))
+		return ha_fault(fault, NULL, "%s cannot become the leader: it is a witness", member->name);
 	if (row.no_vote && (member->flags & HA_MEMBER_DATA) && !ha_config_manual(&leader->config))
 		return ha_fault(fault, "grant a vote with pg_haops vote NAME on", "%s cannot become the leader: it has no vote",
 						member->name);
 	if (!ha_config_may_succeed(&leader->config, target))
-		return ha_fault(fault, NULL, "%s cannot become the leader: it is a witness, has no vote yet, or has priority 0",
+		return ha_fault(fault, NULL, "%s cannot become the leader: it has no vote yet, or has priority 0",
 						member->name);
 	return (block == NULL && row.well) ||
 		ha_fault(fault, "run pg_haops status for details",

@@ -154,7 +154,11 @@ ha_config_history_undo(const char *ledger, HaAuthFileKind only, int version, cha
 		version = exists ? entry.version : version;
 	}
 	if (!exists)
-		return ha_fault(fault, "run pg_haops config history to list the changes", "the history has no such change");
+		return ha_fault(fault,
+						only == HA_AUTH_FILE_KINDS ?
+							"run pg_haops config history to list the changes" :
+							"run pg_haops config hba history, or config ident history, to list the changes",
+						version == 0 ? "there is no change to undo" : "the history has no such change");
 	ha_ledger_undoing(ledger, version, changes);
 	for (HaLedgerEntry later; ha_ledger_next_entry(&ledger, &later) && later.version > version;)
 	{

@@ -700,8 +700,9 @@ tell_unchecked_archive(const Plan *plan)
 	if (ha_pgdata_setting(local->programs, local->config, "archive_mode", mode, &ignored) && strcmp(mode, "off") != 0 &&
 		ha_pgdata_setting(local->programs, local->config, "restore_command", restore, &ignored) && restore[0] == '\0')
 		ha_command_say(
-			"could not check the archive, because restore_command is not set; if the archive contains %08X.history "
-			"from a restore test, move the files of that timeline out of the archive, or archiving will stop",
+			"this server will switch to a new timeline, and could not check the archive for it, because "
+			"restore_command is not set; if the archive already contains %08X.history, for example from a restore "
+			"test, move the files of that timeline out of the archive, or archiving will stop",
 			(unsigned) ha_pgdata_tli_max(local->data, ha_pgdata_control_tli(&plan->control)) + 1);
 }
 

@@ -139,11 +139,15 @@ leave(HaReach *reach, HaFault *fault)
 		(ha_config_data(&leader.config) & ~ha_config_never_sync(&leader.config) & ~ha_set_of(member->id) &
 		 ~ha_set_of(leader.id)) == 0)
 		printf("no synchronous standby is left: commits no longer wait for replication\n");
+	if (ha_set_has(leader.config.voters, member->id) && ha_set_count(leader.config.voters) == 3)
+		printf("only two voters remain: automatic failover is not possible, and if either fails, writes stop\n");
 	reach->contact.barred = ha_operator_place(member); /* it could pass for the leader, and get the new key */
 	own = reach->is_local && member->id == reach->hard.id &&
 		ha_uuid_equal(&member->incarnation, &reach->hard.incarnation);
 	if (own)
 		put_state_away(reach, member);
+	else if ((member->flags & HA_MEMBER_DATA) == 0 && !ha_member_is_arbiter(member))
+		printf("stop the witness process of %s, if it is still running\n", member->name);
 	return (member->flags & HA_MEMBER_DATA) == 0 || end_access(reach, &leader.config, member, own, fault);
 }
 

@@ -45,7 +45,8 @@ show(int64_t since_us, HaFault *fault)
 		if (event->key.wall_us >= since_us && json)
 			ha_status_show_event_json(&view, event);
 		else if (event->key.wall_us >= since_us)
-			printf("%s  %s  %s: %s\n", ha_moment_text(event->key.wall_us).text, origin != NULL ? origin : "?",
+			printf(ha_command_language == HA_LANGUAGE_ZH ? "%s  %s  %s：%s\n" : "%s  %s  %s: %s\n",
+				   ha_moment_text(event->key.wall_us).text, origin != NULL ? origin : "?",
 				   ha_glossary_translate(ha_event_name(event->kind), ha_command_language),
 				   ha_event_message(event, ha_command_language).text);
 	}

@@ -234,6 +234,15 @@ show_pause(const HaStatusView *view)
 							 .text);
 }
 
+/* A member that was specified by its address has no known name while it does not answer. */
+static HaPath
+asked_name(const HaReach *reach)
+{
+	const HaMember *self = reach->is_local ? ha_config_member(&reach->hard.config, reach->hard.id) : NULL;
+
+	return ha_path("%s", self != NULL ? self->name : "the member that was asked");
+}
+
 static void
 show_table(const HaStatusView *view)
 {
@@ -247,7 +256,7 @@ show_table(const HaStatusView *view)
 	show_pause(view);
 	if (!view->asked_answers)
 		ha_command_print(4, "%s\n",
-						 ha_command_text("the member that was asked does not answer; this is the view of %s",
+						 ha_command_text("%s does not answer; this is the view of %s", asked_name(&given.reach).text,
 										 ha_members_name(&view->told, view->told.id))
 							 .text);
 	if (given.events)

@@ -235,7 +235,9 @@ check_channels(const HaConfig *config, char all[][CHANNELS_SIZE], HaSet asked, H
 
 			if (strcmp(state, "working") != 0 && strcmp(state, "held") != 0)
 				ha_findings_add(findings, HA_FINDING_WARN, "see haops.alert_channel on that member for the cause",
-								"channel %s on %s has the state \"%s\"", name, config->member[i].name, state);
+								strcmp(state, "failing") == 0 ? "notifications to channel %s fail on %s" :
+																"channel %s on %s is not usable",
+								name, config->member[i].name);
 			while (strstr(all[first], word.text) == NULL && first < i)
 				first++;
 			for (uint32_t j = 0; first == i && strcmp(state, "unusable") != 0 && j < config->member_count; j++)
@@ -383,7 +385,8 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 		if (answered && is_closed_for_restart(&answers, member->id))
 			ha_findings_add(findings, HA_FINDING_WARN,
 							"the member accepts clients again when it becomes the leader, or within a minute",
-							"%s refuses clients during a rolling restart", member->name);
+							"a rolling restart is in progress, and has temporarily closed member %s to clients",
+							member->name);
 		else if (answered ? has_server(&answers.of[member->id]) : (member->flags & HA_MEMBER_DATA) != 0)
 			ha_doctor_server(reach, member, answered, findings);
 		if (answered && has_server(&answers.of[member->id]))

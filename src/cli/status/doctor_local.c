@@ -47,8 +47,7 @@ check_files(const HaReach *reach, HaFindings *findings)
 	bool marked;
 	HaFault fault = {.text = ""};
 
-	ha_findings_add(findings, HA_FINDING_GOOD, NULL, "the state file and key of member %u are readable",
-					(unsigned) reach->hard.id);
+	ha_findings_add(findings, HA_FINDING_GOOD, NULL, "the state file and key of this member are readable");
 	if (ha_config_member(&reach->hard.config, reach->hard.id) == NULL)
 		ha_findings_add(findings, HA_FINDING_BAD, "add this member again with pg_haops join --adopt",
 						"this member is not in the cluster configuration, and does not take part in the cluster");

@@ -35,13 +35,13 @@ static const struct
 	const char *title[HA_LANGUAGE_COUNT];
 	bool right; /* aligned so */
 	bool wide;	/* only with --wide */
-} columns[COLUMNS] = {{{"member", "成员"}, false, false},	  {{"role", "角色"}, false, false},
-					  {{"state", "状态"}, false, false},	  {{"timeline", "时间线"}, true, true},
-					  {{"lsn", "LSN"}, false, true},		  {{"lag", "延迟"}, true, false},
-					  {{"replay", "回放延迟"}, true, false},  {{"sync", "同步"}, false, false},
-					  {{"priority", "优先级"}, true, true},	  {{"tags", "标签"}, false, true},
-					  {{"seen", "上次应答"}, true, false},	  {{"address", "地址"}, false, false},
-					  {{"peer", "成员通信地址"}, false, true}};
+} columns[COLUMNS] = {{{"member", "成员"}, false, false},	 {{"role", "角色"}, false, false},
+					  {{"state", "状态"}, false, false},	 {{"timeline", "时间线"}, true, true},
+					  {{"lsn", "LSN"}, false, true},		 {{"lag", "延迟"}, true, false},
+					  {{"replay", "回放延迟"}, true, false}, {{"sync", "同步"}, false, false},
+					  {{"priority", "优先级"}, true, true},	 {{"tags", "标签"}, false, true},
+					  {{"seen", "上次应答"}, true, false},	 {{"address", "地址"}, false, false},
+					  {{"peer", "peer 地址"}, false, true}};
 
 const char *
 ha_status_colour(HaStatusColour colour)

@@ -298,6 +298,8 @@ ha_cmd_backups(int argc, char **argv)
 	{
 		ok = ha_repository_find_programs(&repository, given.programs, &fault) &&
 			ha_catalog_open(&catalog, &repository, &fault) && verify_all(&catalog, &well, &fault);
+		if (ok && well)
+			ha_command_say("verification found no damage");
 		ha_catalog_close(&catalog);
 	}
 	ok = ok && ha_catalog_open(&catalog, &repository, &fault) &&

@@ -30,7 +30,7 @@ static const HaOption options[] =
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
 static const HaCommand command = {"channel",
-								  "WHAT [OPTION]...",
+								  "add|list|test|copy|remove ... [OPTION]...",
 								  "  add NAME [KEY=VALUE]...  installs a channel on every node, and tests it\n"
 								  "  list                     lists each node's channels; exit code 3 on a problem\n"
 								  "  test NAME                sends a test message from every node\n"

@@ -38,7 +38,7 @@ static struct
 static const HaOption options[] =
 	{{"output", HA_OPTION_TEXT, &given.output, "FILE", "output file; default: standard output", 0, 0},
 	 {"format", HA_OPTION_TEXT, &given.format, "WHICH", "html, markdown or json; default: by file extension", 0, 0},
-	 {"language", HA_OPTION_TEXT, &given.language, "WHICH", "en (default) or zh", 0, 0},
+	 HA_LANGUAGE_OPTION(given.language),
 	 {"database", HA_OPTION_TEXT, &given.database, "NAME", "inspect only this database; default: all", 0, 0},
 	 {"from", HA_OPTION_TEXT, &given.from, "TIME",
 	  "start of the period: 03:10, \"yesterday 22:00\",\n2h (ago), 2026-12-24 or \"2026-12-24 03:10+08\"", 0, 0},
@@ -192,11 +192,11 @@ ha_cmd_report(int argc, char **argv)
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
 	given.format = given.format != NULL ? given.format : format_of(given.output);
-	given.language = given.language != NULL ? given.language : "en";
+	if (!ha_command_set_language(&command, given.language, false, &code))
+		return code;
+	given.language = ha_command_language == HA_LANGUAGE_ZH ? "zh" : "en";
 	if (strcmp(given.format, "html") != 0 && strcmp(given.format, "markdown") != 0 && strcmp(given.format, "json") != 0)
 		return ha_command_misuse(&command, "--format must be html, markdown or json");
-	if (strcmp(given.language, "en") != 0 && strcmp(given.language, "zh") != 0)
-		return ha_command_misuse(&command, "--language must be en or zh");
 	if (given.on_leader && given.reach.through != NULL)
 		return ha_command_misuse(&command,
 								 "--on-leader cannot be used with --through, because it applies to the member on "

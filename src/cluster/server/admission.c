@@ -85,7 +85,8 @@ refuse_unless_joined(const char *options)
 				 errmsg("role \"%s\" is reserved for members of the cluster, but this connection does not identify "
 						"a member",
 						HA_LOGIN_ROLE),
-				 errhint("Create a separate role for backups and other WAL receivers.")));
+				 errhint("Create a separate role for backups and other WAL receivers. If a command such as "
+						 "pg_haops doctor was testing the login, ignore this message.")));
 	if (receiver.joined_term != term)
 		ereport(FATAL,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),

@@ -14,8 +14,8 @@ const HaTransition ha_roles_table[] = {
 	 "member started; it waits one election timeout before it votes or campaigns",
 	 "已启动：在一个选举超时内不投票，也不参选"},
 
-	{FROM(FOLLOWER), BY(CAMPAIGN), TO(CANDIDATE), "no heartbeat from the leader; starting pre-vote",
-	 "联系不到主库：本节点发起预投票"},
+	{FROM(FOLLOWER), BY(CAMPAIGN), TO(CANDIDATE), "no active leader; starting pre-vote",
+	 "当前没有主库：本节点发起预投票"},
 	{FROM(FOLLOWER), BY(RESUMED), TO(PROMOTING), "the ha worker restarted; this member is still the leader",
 	 "高可用进程已重启：本节点仍是本任期的主库"},
 	{FROM(FOLLOWER), BY(FORCED), TO(ELECTED), "an operator makes this member the leader without a majority",
@@ -57,7 +57,7 @@ const HaTransition ha_roles_table[] = {
 	{FROM(OPENING), BY(OPENED), TO(LEADER),
 	 "a majority has stored the new timeline; commits are acknowledged while the lease is "
 	 "valid",
-	 "新时间线已保存：租约有效期间确认提交"},
+	 "新时间线已保存，租约有效期内可正常提交"},
 	{FROM(OPENING), BY(TRANSFER), TO(TRANSFERRING),
 	 "this member cannot accept writes, and hands the leadership over to another member",
 	 "本节点不接受写入：须由其他成员担任主库"},

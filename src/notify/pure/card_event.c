@@ -35,7 +35,7 @@ static const Words words[HA_CLUSTER_EVENT_COUNT] = {
 		{{"%p is down, %o took over: repair %p", "%p 已宕机，%o 已接管：请修复 %p"},
 		 {"%p failed, was stopped or is unreachable. %o now accepts writes. Start %p again; it will rejoin "
 		  "automatically.%n",
-		  "%p 发生故障、被停止或失联。%o 已开始接受写入。请重新启动 %p，启动后会自动重新加入。%n"},
+		  "%p 发生故障、被停止或失联。%o 已开始接受写入。请启动 %p，启动后会自动重新加入集群。%n"},
 		 STATUS},
 	[HA_CLUSTER_EVENT_SWITCHOVER] = {{"%p handed over to %o, as planned", "%p 已按计划切换到 %o"},
 									 {"%o now accepts writes, and %p restarts as a standby.",

@@ -132,7 +132,9 @@ finish(const HaClone *clone, HaFault *fault)
 	return follows(clone, clone->standby, &own, fault) &&
 		ha_pgdata_control(clone->programs, clone->target, &control, fault) &&
 		(control.checkpoint >= clone->least_lsn ||
-		 ha_fault(fault, NULL, "the copy starts at a checkpoint that is older than the leader's latest checkpoint")) &&
+		 ha_fault(fault, NULL,
+				  "the copy from the standby cannot be used, because that standby had not replayed "
+				  "the leader's latest checkpoint")) &&
 		take_files(clone, fault);
 }
 

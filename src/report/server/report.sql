@@ -67,7 +67,9 @@ AS $$
 		ELSE format(E'|%s\n|%s\n%s', head.cells, repeat('---|', head.count::integer), body.cells) END
 	FROM (SELECT count(*), string_agg(format(CASE WHEN html THEN '<th>%s</th>' ELSE ' %s |' END,
 			haops_internal.report_text(haops_internal.report_word(
-				CASE WHEN k <> 'share' OR NOT html THEN replace(k, '_', ' ') END, zh), html)), '' ORDER BY n) AS cells
+				CASE WHEN k = 'curve' AND NOT zh THEN 'value'
+					WHEN k <> 'share' OR NOT html THEN replace(k, '_', ' ') END,
+				zh), html)), '' ORDER BY n) AS cells
 		FROM json_object_keys(lines -> 0) WITH ORDINALITY AS e (k, n)) AS head,
 		(SELECT string_agg(format(CASE WHEN html THEN E'<tr>%s</tr>\n' ELSE E'|%s\n' END,
 			(SELECT string_agg(haops_internal.report_cell(k, CASE WHEN (k, v) = ('member', 'this server')
@@ -250,12 +252,12 @@ AS $$
 	SELECT string_agg(format(CASE WHEN html
 			THEN E'<div class="finding"><b class="%1$s">%2$s</b> <b>%3$s</b> <small>%4$s</small><p>%5$s</p>'
 				'<p class="soft">%6$s</p>%7$s</div>\n'
-			WHEN zh THEN E'- **%2$s** %3$s (%4$s)：%5$s。%6$s%7$s\n'
+			WHEN zh THEN E'- **%2$s** %3$s（%4$s）：%5$s。%6$s%7$s\n'
 			ELSE E'- **%2$s** %3$s (%4$s): %5$s. %6$s%7$s\n' END,
 		CASE WHEN severity IN ('critical', 'warning') THEN severity ELSE 'info' END,
 		haops_internal.report_text(haops_internal.report_word(severity, zh), html),
 		haops_internal.report_text(coalesce(label, object), html),
-		haops_internal.report_text(concat_ws(', ', "check",
+		haops_internal.report_text(concat_ws(CASE WHEN zh THEN '，' ELSE ', ' END, "check",
 			haops_internal.report_word('database', zh) || ' ' || database,
 			haops_internal.report_word(members, zh AND members = 'this server'),
 			CASE WHEN new THEN haops_internal.report_word('new', zh) END), html),
@@ -324,13 +326,14 @@ AS $$
 			'<section class="panel lights">%5$s</section>\n' ELSE
 			'**%3$s' || haops_internal.report_word('report.full_stop', zh) || E'** %4$s\n\n%5$s' END,
 		level, mark, haops_internal.report_word(words, zh),
-		haops_internal.report_text(concat_ws('; ', report ->> 'time',
+		haops_internal.report_text(concat_ws(CASE WHEN zh THEN '；' ELSE '; ' END, report ->> 'time',
 			haops_internal.format_message(haops_internal.msg('report.period', report ->> 'from', report ->> 'to'), zh),
 			haops_internal.report_word(CASE WHEN report #> '{databases,1}' IS NULL THEN 'database' ELSE 'databases' END,
 				zh) || ' ' || coalesce((SELECT string_agg(d, ', ')
 					FROM json_array_elements_text(report -> 'databases') d), report ->> 'database'),
 			haops_internal.report_word('last report', zh) || ' ' || (report ->> 'last_report')), html),
-		(SELECT string_agg(format(CASE WHEN html THEN '<span class="%s"><b>%s</b>%s</span>' ELSE E'- %2$s %3$s\n' END,
+		(SELECT string_agg(format(CASE WHEN html THEN '<span class="%s"><b>%s</b>%s</span>'
+				WHEN zh THEN E'- %3$s %2$s 项\n' ELSE E'- %2$s %3$s\n' END,
 			CASE WHEN n < 3 AND count > 0 THEN s ELSE 'soft' END, count, haops_internal.report_word(s, zh)), ''
 				ORDER BY n)
 			FROM haops_internal.report_lights(report)))
@@ -350,8 +353,8 @@ DECLARE
 		language = 'zh' AND format <> 'json');
 	html boolean := format = 'html';
 	zh boolean := language = 'zh';
-	title pg_catalog.text := haops_internal.report_text(concat_ws(': ', nullif(report ->> 'cluster', ''),
-		haops_internal.report_word('report.title', zh)), html);
+	title pg_catalog.text := haops_internal.report_text(concat_ws(CASE WHEN zh THEN '：' ELSE ': ' END,
+		nullif(report ->> 'cluster', ''), haops_internal.report_word('report.title', zh)), html);
 	body pg_catalog.text;
 BEGIN
 	IF format NOT IN ('html', 'markdown', 'json') OR language NOT IN ('en', 'zh') THEN
@@ -401,9 +404,10 @@ SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$
 	SELECT json_build_object('cluster', report -> 'cluster',
-		'verdict', format('%s: %s (%s)', haops_internal.report_word('report.title', zh),
-			haops_internal.report_word(verdict.words, zh),
-			(SELECT string_agg(count || ' ' || haops_internal.report_word(s, zh), ', ' ORDER BY n)
+		'verdict', format(CASE WHEN zh THEN '%s：%s（%s）' ELSE '%s: %s (%s)' END,
+			haops_internal.report_word('report.title', zh), haops_internal.report_word(verdict.words, zh),
+			(SELECT string_agg(format(CASE WHEN zh THEN '%2$s %1$s 项' ELSE '%s %s' END, count,
+					haops_internal.report_word(s, zh)), CASE WHEN zh THEN '，' ELSE ', ' END ORDER BY n)
 				FROM haops_internal.report_lights(report) WHERE count > 0)),
 		'findings', (SELECT json_agg(json_build_object('severity', f -> 'severity',
 				'object', concat_ws(': ', f ->> 'database', coalesce(f ->> 'label', f ->> 'object')),

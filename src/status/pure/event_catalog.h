@@ -100,7 +100,7 @@ extern const char *ha_arg_bytes(HaArgBuffer text, int64_t bytes);
 extern HaEventRecord ha_event_of_note(const HaNote *note, const char *member_name);
 extern HaEventRecord ha_event_of_request(const HaRequest *request, const char *member_name);
 
-/* For traces of the core: the severity and English text of a note's event. */
+/* For traces of the core: the severity and stored text of a note's event. */
 extern HaSeverity ha_note_severity(HaNoteKind kind);
 extern void ha_note_text(const HaNote *note, const char *member_name, char *text, size_t size);
 

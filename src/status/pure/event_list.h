@@ -50,10 +50,10 @@
 	X(MEMBER_ADDED, HA_NOTE_MEMBER_ADDED, INFO, "member $1 was added", "已添加成员 %1") \
 	X(MEMBER_DROPPED, HA_NOTE_MEMBER_DROPPED, WARNING, "member $1 was removed from the cluster", \
 	  "成员 %1 已从集群移除") \
-	X(SYNC_CHANGED, HA_NOTE_SYNC_CHANGED, INFO, "commits now wait for #4 synchronous standby(s)", \
+	X(SYNC_CHANGED, HA_NOTE_SYNC_CHANGED, INFO, "the number of standbys that each commit waits for is now #4", \
 	  "此后提交需等待 %4 个同步备库", .stored = "commits wait for #4 members from now on") \
 	X(SYNC_DEGRADED, HA_NOTE_SYNC_DEGRADED, WARNING, \
-	  "too few synchronous standbys are available: commits now wait for #4 standby(s)", \
+	  "too few synchronous standbys are available: the number of standbys that each commit waits for is now #4", \
 	  "可用的同步备库不足：此后提交只等待 %4 个备库", \
 	  .stored = "too few synchronous standbys are available: commits wait for #4 members from now on") \
 	X(PAUSED, HA_NOTE_PAUSED, WARNING, "automatic failover is paused", "自动切换已暂停") \
@@ -92,9 +92,11 @@
 	X(FORCED, HA_NOTE_FORCED, CRITICAL, "an operator made this member the leader without a majority, in term #2", \
 	  "操作员在没有多数派的情况下强制本节点成为任期 %2 的主库") \
 	X(ASSERTION, HA_NOTE_ASSERTION, CRITICAL, \
-	  "internal error, violated rule: %6; this member takes no part until it is restarted", \
-	  "内部错误，违反的规则：%6；本节点在重启之前不参与集群", \
-	  .title = {"%o has an internal error: restart it", "%o 发生内部错误：请重启"}) \
+	  "internal error: this member stopped taking part in the cluster because a consistency check failed " \
+	  "(expected: %6); restart it, and report this as a bug", \
+	  "内部错误：一致性检查失败（应满足：%6），本节点已停止参与集群；请重启本节点，并报告此缺陷", \
+	  .title = {"%o has an internal error: restart it", "%o 发生内部错误：请重启"}, \
+	  .stored = "internal error, violated rule: %6; this member takes no part until it is restarted") \
 	X(STRAYED, HA_NOTE_STRAYED, WARNING, \
 	  "this standby has replayed WAL up to $3 that is not part of the cluster's history; comparing its WAL with " \
 	  "the leader's again", \
@@ -177,9 +179,8 @@
 	  "after a failover, the member would not serve clients as the leader does: %1", \
 	  "切换到该节点后，客户端将无法像现在一样访问：%1", .explains = HA_BLOCK_MISCONFIGURED, \
 	  .stored = "it would not serve as the leader does: %1") \
-	X(WOULD_ADMIT, HA_EVENT_KIND_SERVER, INFO, \
-	  "after a failover, the member would accept the leader's clients again", "该节点已能接受主库现有客户端的连接", \
-	  .stored = "it would admit the leader's clients again") \
+	X(WOULD_ADMIT, HA_EVENT_KIND_SERVER, INFO, "after a failover, the member would accept the leader's clients again", \
+	  "该节点已能接受主库现有客户端的连接", .stored = "it would admit the leader's clients again") \
 	X(LOCKS_OUT, HA_EVENT_KIND_SERVER, CRITICAL, "new leader may lock clients out: %1", "新主库可能拒绝客户端：%1", \
 	  .lasts = HA_UNTIL_MEMBER_LEADS, \
 	  .title = {"since %o took over, your clients or their writes may be refused", \
@@ -261,7 +262,7 @@
 	  "无法连接 %2 上的成员 %1：它使用不同的密钥；正在重试", \
 	  .stored = "member $1 can not be reached at $2: it holds another key; trying again%3") \
 	X(PEER_FAULT, HA_EVENT_KIND_PEER, CRITICAL, "%1", "成员之间的连接异常：%1") \
-	X(HOOK_EXITED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 exited with status #2 after #3 ms|%4", \
+	X(HOOK_EXITED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 exited with code #2 after #3 ms|%4", \
 	  "钩子 %1 在 %3 毫秒后结束，退出码 %2|%4", .stored = "hook $1 ended with status #2 after #3 ms|%4") \
 	X(HOOK_KILLED, HA_EVENT_KIND_HOOK, WARNING, "hook $1 was terminated by signal #2|%4", "钩子 %1 被信号 %2 终止|%4", \
 	  .stored = "hook $1 was ended by signal #2|%4") \
@@ -273,70 +274,70 @@
 	X(HOOK_DROPPED, HA_EVENT_KIND_HOOK, WARNING, "too many pending hooks|: the oldest was dropped", \
 	  "等待执行的钩子过多|：已丢弃最早的一个", .stored = "too many hooks wait|: the oldest was dropped") \
 	X(SENT, HA_EVENT_KIND_ALERT, INFO, "sent to %1: $2 ($3) of $4 (member #5), event #6/#7/#8", \
-	  "已发送到 %1：关于 %4（成员 %5）的事件 %6/%7/%8") \
+	  "已将 %4 的事件 %6/%7/%8 发送到通道 %1") \
 	X(SENT_FENCE_END, HA_EVENT_KIND_ALERT, INFO, \
 	  "sent to %1: $2 ($3) of $4 (member #5), ending a fence, event #6/#7/#8", \
-	  "已发送到 %1：关于 %4（成员 %5）的事件 %6/%7/%8，隔离已结束") \
-	X(SENT_UNNAMED, HA_EVENT_KIND_ALERT, INFO, "sent to %1: %2, event #6/#7/#8", "已发送到 %1：事件 %6/%7/%8") \
+	  "已将 %4 的事件 %6/%7/%8 发送到通道 %1，隔离已结束") \
+	X(SENT_UNNAMED, HA_EVENT_KIND_ALERT, INFO, "sent to %1: %2, event #6/#7/#8", "已将事件 %6/%7/%8 发送到通道 %1") \
 	X(CHANNEL_FAILS, HA_EVENT_KIND_ALERT, WARNING, "could not send notifications to channel %1: %2", \
 	  "无法向通道 %1 发送通知：%2", .stored = "notifications can't be sent to channel %1: %2") \
 	X(CHANNEL_BACK, HA_EVENT_KIND_ALERT, INFO, "notifications are sent to channel %1 again", \
 	  "已恢复向通道 %1 发送通知") \
-	X(PAGE, HA_EVENT_KIND_PAGE, INFO, "web page is served at %1", "页面地址为 %1", .stored = "its page is at %1") \
+	X(PAGE, HA_EVENT_KIND_PAGE, INFO, "web page is served at %1", "状态页的地址为 %1", .stored = "its page is at %1") \
 	X(NO_PAGE, HA_EVENT_KIND_PAGE, INFO, "web page is no longer served", "不再提供页面", \
 	  .stored = "it serves no page any more") \
-	X(ASK_ADD, HA_EVENT_KIND_REQUEST, INFO, "adding member \"%2\"|, requested by %1", "添加成员 \"%2\"|，请求者 %1", \
+	X(ASK_ADD, HA_EVENT_KIND_REQUEST, INFO, "adding member \"%2\"|, requested by %1", "添加成员 \"%2\"|，发起方：%1", \
 	  .stored = "a new member, \"%2\"|, asked for by %1") \
 	X(ASK_DROP, HA_EVENT_KIND_REQUEST, INFO, "removal of member \"%2\"|, requested by %1", \
-	  "移除成员 \"%2\"|，请求者 %1", .stored = "removal of member \"%2\"|, asked for by %1") \
+	  "移除成员 \"%2\"|，发起方：%1", .stored = "removal of member \"%2\"|, asked for by %1") \
 	X(ASK_PRIORITY, HA_EVENT_KIND_REQUEST, INFO, "priority #3 for member \"%2\"|, requested by %1", \
-	  "将成员 \"%2\" 的优先级设为 %3|，请求者 %1", .stored = "priority #3 for member \"%2\"|, asked for by %1") \
+	  "将成员 \"%2\" 的优先级设为 %3|，发起方：%1", .stored = "priority #3 for member \"%2\"|, asked for by %1") \
 	X(ASK_ADDRESS, HA_EVENT_KIND_REQUEST, INFO, "new address for member \"%2\"|, requested by %1", \
-	  "更改成员 \"%2\" 的地址|，请求者 %1", .stored = "another address for member \"%2\"|, asked for by %1") \
+	  "更改成员 \"%2\" 的地址|，发起方：%1", .stored = "another address for member \"%2\"|, asked for by %1") \
 	X(ASK_TAGS, HA_EVENT_KIND_REQUEST, INFO, "new tags for member \"%2\"|, requested by %1", \
-	  "更改成员 \"%2\" 的标签|，请求者 %1", .stored = "other tags for member \"%2\"|, asked for by %1") \
+	  "更改成员 \"%2\" 的标签|，发起方：%1", .stored = "other tags for member \"%2\"|, asked for by %1") \
 	X(ASK_SYNC, HA_EVENT_KIND_REQUEST, INFO, \
-	  "commits wait for #4 standby(s), and never for fewer than #5|, requested by %1", \
-	  "提交等待 %4 个备库，最少 %5 个|，请求者 %1", \
+	  "number of synchronous standbys set to #4 (minimum #5)|, requested by %1", \
+	  "将同步备库数设为 %4（最少 %5）|，发起方：%1", \
 	  .stored = "commits wait for #4 members, at least #5|, asked for by %1") \
 	X(ASK_PAUSE, HA_EVENT_KIND_REQUEST, INFO, "pause of automatic failover|, requested by %1", \
-	  "暂停自动切换|，请求者 %1", .stored = "pause of automatic failover|, asked for by %1") \
+	  "暂停自动切换|，发起方：%1", .stored = "pause of automatic failover|, asked for by %1") \
 	X(ASK_RESUME, HA_EVENT_KIND_REQUEST, INFO, "resumption of automatic failover|, requested by %1", \
-	  "恢复自动切换|，请求者 %1", .stored = "end of the pause of automatic failover|, asked for by %1") \
+	  "恢复自动切换|，发起方：%1", .stored = "end of the pause of automatic failover|, asked for by %1") \
 	X(ASK_SWITCHOVER, HA_EVENT_KIND_REQUEST, INFO, "switchover to member \"%2\"|, requested by %1", \
-	  "计划切换到成员 \"%2\"|，请求者 %1", .stored = "switchover to member \"%2\"|, asked for by %1") \
+	  "计划切换到成员 \"%2\"|，发起方：%1", .stored = "switchover to member \"%2\"|, asked for by %1") \
 	X(ASK_SWITCHOVER_ANY, HA_EVENT_KIND_REQUEST, INFO, "switchover to the best standby|, requested by %1", \
-	  "计划切换到最合适的成员|，请求者 %1", .stored = "switchover to the best member|, asked for by %1") \
+	  "计划切换到最合适的成员|，发起方：%1", .stored = "switchover to the best member|, asked for by %1") \
 	X(ASK_FORCE, HA_EVENT_KIND_REQUEST, INFO, "forced failover without a majority|, requested by %1", \
-	  "在没有多数派时强制切换|，请求者 %1", .stored = "failover without a majority|, asked for by %1") \
+	  "在没有多数派时强制切换|，发起方：%1", .stored = "failover without a majority|, asked for by %1") \
 	X(ASK_DRILL, HA_EVENT_KIND_REQUEST, INFO, "failover drill on member \"%2\"|, requested by %1", \
-	  "对成员 \"%2\" 进行容灾演练|，请求者 %1", .stored = "a failover drill on member \"%2\"|, asked for by %1") \
+	  "对成员 \"%2\" 进行容灾演练|，发起方：%1", .stored = "a failover drill on member \"%2\"|, asked for by %1") \
 	X(ASK_RESTART, HA_EVENT_KIND_REQUEST, INFO, "restart of member \"%2\"|, requested by %1", \
-	  "重启成员 \"%2\"|，请求者 %1", .restarts = true, .stored = "restart of member \"%2\"|, asked for by %1") \
+	  "重启成员 \"%2\"|，发起方：%1", .restarts = true, .stored = "restart of member \"%2\"|, asked for by %1") \
 	X(ASK_CLONE, HA_EVENT_KIND_REQUEST, INFO, "clone of member \"%2\"|, requested by %1", \
-	  "克隆成员 \"%2\"|，请求者 %1", .restarts = true, .stored = "clone of member \"%2\"|, asked for by %1") \
+	  "克隆成员 \"%2\"|，发起方：%1", .restarts = true, .stored = "clone of member \"%2\"|, asked for by %1") \
 	X(ASK_UNKNOWN, HA_EVENT_KIND_REQUEST, INFO, "a change that is unknown to this release|, requested by %1", \
-	  "本版本无法识别的变更|，请求者 %1", .stored = "a change that this release does not know|, asked for by %1") \
+	  "本版本无法识别的变更|，发起方：%1", .stored = "a change that this release does not know|, asked for by %1") \
 	X(ASK_KEY, HA_EVENT_KIND_REQUEST, INFO, "rotation of the cluster key|, requested by %1 from %2", \
-	  "更换集群密钥|，请求者 %1，来自 %2", .stored = "a new key for the cluster|, asked for by %1 from %2") \
+	  "更换集群密钥|，发起方：%1，来自 %2", .stored = "a new key for the cluster|, asked for by %1 from %2") \
 	X(ASK_SETTINGS, HA_EVENT_KIND_REQUEST, INFO, "version #1 of the cluster-wide settings|, requested at %2 from %3", \
 	  "集群参数的第 %1 版|，请求于 %2，来自 %3", \
 	  .stored = "version #1 of the cluster's settings|, asked for at %2 from %3") \
 	X(OFFLINE_ADDRESS, HA_EVENT_KIND_REQUEST, INFO, \
 	  "address $3 for member \"$4\"|, requested by %1 at %2, while this member was stopped", \
-	  "将成员 \"%4\" 的地址设为 %3|，请求者 %1，时间 %2，当时本节点已停止", \
+	  "将成员 \"%4\" 的地址设为 %3|，发起方：%1，时间 %2，当时本节点已停止", \
 	  .stored = "address $3 for member \"$4\"|, asked for by %1 at %2, while this member was stopped") \
 	X(OFFLINE_CLONE, HA_EVENT_KIND_REQUEST, INFO, \
 	  "clone of this member|, requested by %1 at %2, while this member was stopped", \
-	  "克隆|，请求者 %1，时间 %2，当时本节点已停止", \
+	  "克隆|，发起方：%1，时间 %2，当时本节点已停止", \
 	  .stored = "a clone|, asked for by %1 at %2, while this member was stopped") \
 	X(OFFLINE_REJOIN, HA_EVENT_KIND_REQUEST, INFO, \
 	  "rejoin of this member|, requested by %1 at %2, while this member was stopped", \
-	  "重新加入|，请求者 %1，时间 %2，当时本节点已停止", \
+	  "重新加入|，发起方：%1，时间 %2，当时本节点已停止", \
 	  .stored = "a rejoin|, asked for by %1 at %2, while this member was stopped") \
 	X(OFFLINE_RELOCATE, HA_EVENT_KIND_REQUEST, INFO, \
 	  "move of this member's directory|, requested by %1 at %2, while this member was stopped", \
-	  "迁移目录|，请求者 %1，时间 %2，当时本节点已停止", \
+	  "迁移目录|，发起方：%1，时间 %2，当时本节点已停止", \
 	  .stored = "a new place for its directory|, asked for by %1 at %2, while this member was stopped") \
 	X(RESTORE_DRILL, HA_EVENT_KIND_DRILL, INFO, \
 	  "backup %1 was restored up to %2 in %3 (copy %4, verification %5, recovery %6, checks %7); custom checks: " \
@@ -351,8 +352,8 @@
 	  .stored = "$1 of $2; $3 took over, no writes for #4 ms, #5 commits lost%6") \
 	X(STANDBY_SEEN, HA_EVENT_KIND_SERVER, INFO, "standby $1 streams from $2", "备库 %1 正在从 %2 接收 WAL") \
 	X(STANDBY_RELEASED, HA_EVENT_KIND_SERVER, INFO, \
-	  "standby $1 is no longer expected to connect, because $2 was demoted", "%2 已降为备库，不再等待备库 %1", \
-	  .stored = "standby $1 is not expected, as $2 was demoted") \
+	  "server $2 has become a standby itself, so it no longer reports its former standby $1 as missing", \
+	  "服务器 %2 已降为备库，不再把原备库 %1 报告为失联", .stored = "standby $1 is not expected, as $2 was demoted") \
 	X(STANDBY_LOST, HA_EVENT_KIND_MEMBER, WARNING, "standby $1 has not streamed from $2 for #3 s", \
 	  "备库 %1 已有 %3 秒未从 %2 接收 WAL", .title = {"standby %m is lost", "备库 %m 已失联"}, \
 	  .advice = {"The standby has failed, was stopped or promoted, or cannot reach this server. Check its log.", \
@@ -375,15 +376,15 @@
 	  .advice = {"It was promoted, or primary_conninfo was removed.", \
 				 "该服务器已提升为主库，或 primary_conninfo 已移除。"}) \
 	X(ASK_VOTE, HA_EVENT_KIND_REQUEST, INFO, "granting a vote to member \"%2\"|, requested by %1", \
-	  "授予成员 \"%2\" 投票权|，请求者 %1", .stored = "a vote for member \"%2\"|, asked for by %1") \
+	  "授予成员 \"%2\" 投票权|，发起方：%1", .stored = "a vote for member \"%2\"|, asked for by %1") \
 	X(ASK_NO_VOTE, HA_EVENT_KIND_REQUEST, INFO, "revoking the vote of member \"%2\"|, requested by %1", \
-	  "取消成员 \"%2\" 的投票权|，请求者 %1", .stored = "no vote for member \"%2\"|, asked for by %1") \
+	  "取消成员 \"%2\" 的投票权|，发起方：%1", .stored = "no vote for member \"%2\"|, asked for by %1") \
 	X(ARCHIVE_INTERRUPTED, HA_EVENT_KIND_SERVER, CRITICAL, "the archive may have an incomplete copy of $1", \
 	  "归档中的 %1 可能不完整", .sent = true, \
 	  .title = {"%o was stopped while it archived a WAL file", "%o 在归档 WAL 文件时被停止"}, \
 	  .advice = {"Replace it with the copy in unarchived/ of this member's state directory, or take a base backup.", \
 				 "请用该成员状态目录 unarchived/ 中的副本替换它，或做一次基础备份。"}) \
-	X(ARCHIVE_KEPT, HA_EVENT_KIND_SERVER, WARNING, "saved #1 WAL file(s) that are missing from the archive", \
+	X(ARCHIVE_KEPT, HA_EVENT_KIND_SERVER, WARNING, "saved WAL files that are missing from the archive: #1", \
 	  "已保留归档中缺少的 WAL 文件：%1 个", .sent = true, \
 	  .title = {"%o has saved WAL files that are missing from the archive", "%o 保留了归档缺少的文件"}, \
 	  .advice = {"Archive the files in unarchived/ of this member's state directory, then delete them.", \

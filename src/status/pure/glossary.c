@@ -66,7 +66,7 @@ static const char *const words[][HA_LANGUAGE_COUNT] = {
 	{"alert", "通知"},
 	{"server", "服务器"},
 	{"peer", "成员连接"},
-	{"readiness", "切换就绪"},
+	{"readiness", "切换条件"},
 	{"member", "成员"},
 	{"request", "请求"},
 	{"page", "页面"},

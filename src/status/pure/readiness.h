@@ -15,7 +15,7 @@
 	X(READY, "automatic failover is possible", "主库故障时可以自动切换", NULL, NULL) \
 	X(UNKNOWN, "unknown, because this member is not the leader", "本节点不是主库，无法判断", NULL, NULL) \
 	X(PAUSED, "automatic failover is paused", "自动切换已暂停", "run pg_haops resume", "运行 pg_haops resume") \
-	X(NO_STANDBY, "no standby is allowed to become the leader", "没有其他可以成为主库的数据节点", \
+	X(NO_STANDBY, "the cluster has no standby that can become the leader", "没有其他可以成为主库的数据节点", \
 	  "add a standby with pg_haops join, or set a standby's priority above 0", \
 	  "用 pg_haops join 添加备库，或把某个备库的优先级设为大于 0") \
 	X(NO_MAJORITY, "if the leader fails, too few voters are running to elect a new one", \

@@ -172,6 +172,9 @@ is_text(Span span, const char *text)
 static const char *
 find_in_catalogs(Span text)
 {
+	/* A single word is a name, although one block is called by the name of its setting. */
+	if (memchr(text.start, ' ', (size_t) (text.end - text.start)) == NULL)
+		return NULL;
 	for (uint32_t bit = 0; bit < HA_BLOCK_BITS; bit++)
 	{
 		if (is_text(text, ha_block_text(bit, HA_LANGUAGE_EN)))

@@ -53,7 +53,7 @@ const HaTranslation ha_translations_member[] = {
 	 "状态文件属于其他用户、不是普通文件，或者同组用户或其他用户可以访问"},
 	{"make the user that runs the member the owner of the file, and set its mode to 0600",
 	 "请将该文件的属主改为运行成员的用户，并将权限设为 0600"},
-	{"another process has the state file open", "状态文件已被其他进程打开"},
+	{"the member is running: another process has its state file open", "该成员正在运行：其状态文件已被其他进程打开"},
 	{"stop the member that runs on this directory first", "请先停止正在使用该目录的成员"},
 	{"the state file was copied from another member, or was moved here", "状态文件是从其他成员复制来的，或被移动过"},
 	{"if this member was moved, run pg_haops relocate; if it is a copy, run pg_haops uninstall; to replace the "

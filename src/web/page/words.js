@@ -290,7 +290,7 @@ const WORDS = {
 		no_majority: () => '失去多数派：集群暂不可写',
 		fenced: v => `${v.member} 已被隔离：拒绝提交`,
 		paused: () => '自动切换已暂停',
-		gone: v => `运行中，缺少 ${list(v.members)}`,
+		gone: v => `运行中，${list(v.members)} 失联`,
 		stalled: () => '提交正在等待不在线的备库',
 		unwell: v => `运行中，但 ${list(v.members)} 状态异常`,
 		not_ready: () => '运行中，但故障时无法自动切换',
@@ -305,8 +305,8 @@ const WORDS = {
 			v.lossless
 				? '不丢失任何数据。'
 				: v.loss_bytes
-					? ['可能丢失最后的提交：最近一分钟最多 ', bold(size(v.loss_bytes)), ' 的 WAL。']
-					: '可能丢失最后的提交。',
+					? ['可能丢失最近提交的事务：最近一分钟最多 ', bold(size(v.loss_bytes)), ' 的 WAL。']
+					: '可能丢失最近提交的事务。',
 		],
 		nextNone: v => ['如果主库现在故障，将无法写入。', v.why.zh, '。'],
 		failoverText: v => [
@@ -376,7 +376,7 @@ const WORDS = {
 		staleText: v => ['页面显示的是 ', bold(v.age), '前的数据。'],
 		openOther: '打开其他成员的页面：',
 		members: '成员',
-		ledWhen: '主库变迁',
+		ledWhen: '主库切换记录',
 		behind: '延迟',
 		inStep: '已追平',
 		silent: t => `失联 ${t}`,

@@ -56,6 +56,9 @@ unlike((pg_haops('n1', $_, qw(--json --language zh)))[1], qr/[^\x00-\x7F]/, "$_ 
 my ($status, $text) = pg_haops('n1', qw(status --language fr));
 is($status, 2, 'another language is a wrong command line');
 like($text, qr/--language must be en or zh, not "fr"/, '... and the error names the choices');
+like((pg_haops('n1', qw(status --wait x --language zh)))[1], qr/错误：--wait："x" 不是/, 'a wrong option is Chinese');
+like((pg_haops('n1', qw(report --language zh --from 昨天)))[1], qr/错误：--from："昨天" 不是有效/,
+	'the report has Chinese errors, which keep Chinese input');
 
 # The reason of an event is formatted in English by another member.
 $cluster->sql('n2', $_) for 'ALTER SYSTEM SET wal_log_hints = off', 'ALTER SYSTEM SET max_wal_senders = 0',

@@ -11,7 +11,7 @@ my $dir = $cluster->dir;
 sub run { return $cluster->run('pg_haops', @_, '--data', $cluster->data('n1')) }
 sub told { return join '', (run(@_))[ 1, 2 ] }
 
-like(told('doctor'), qr/^warning +no standby is allowed to become the leader/m, 'one member alone is no fault');
+like(told('doctor'), qr/^warning +the cluster has no standby that can become the leader/m, 'one member alone is no fault');
 
 told(qw(config set work_mem=6MB));
 $cluster->sql('n1', "ALTER SYSTEM SET $_") for 'max_replication_slots = 33', "listen_addresses = '127.0.0.1'";
@@ -76,7 +76,7 @@ kill 'CONT', $startup;
 $cluster->stop('n2');
 HaBackup::write_file($cluster->state_file('n2', 'start_closed'), '');
 $cluster->begin_start('n2');
-$cluster->until_true(sub { told('doctor') =~ /n2 refuses clients during a rolling restart/ && (run('status'))[0] == 0 },
+$cluster->until_true(sub { told('doctor') =~ /temporarily closed member n2 to clients/ && (run('status'))[0] == 0 },
 	'it is closed');
 is((run('doctor'))[0], 0, 'a standby that a rolling restart has closed could take over, by doctor as by status')
   or diag told('doctor');

@@ -59,7 +59,8 @@ kill 'TERM', $cluster->{witnesses}{w1}{pid};
 $cluster->until_true(sub { !$cluster->lives($cluster->{witnesses}{w1}{pid}) }, 'the witness ends');
 like(join_again($cluster), qr/witness started/, 'a member may be started with its first command');
 like(join_again($other), qr/^1 .*witness of another cluster/s, 'not for another cluster');
-told(qw(leave --member w1));
+like(told(qw(leave --member w1)), qr/^only two voters remain.*^stop the witness process of w1/ms,
+	'leave says what the removal of a witness means');
 like(join_again($cluster), qr/^1 .*was removed from the cluster.*delete the directory/s, 'nor after it has left');
 
 undef $other;

@@ -40,7 +40,7 @@ sub alert
 $cluster->sql('n1', 'CREATE EXTENSION pg_haops');
 $cluster->sql('n1', "UPDATE haops.alert_rule SET pending_for = '0', every = '1 s' WHERE name = 'hook_failing'");
 like($cluster->until_true(\&alert, 'the alert fires'), qr/on_promote/, 'a failed hook is an alert');
-$cluster->until_logged('n1', qr/(hook promote exited with status 1.*){2}/s);
+$cluster->until_logged('n1', qr/(hook promote exited with code 1.*){2}/s);
 is($cluster->sql('n1', "SELECT count(*) FROM haops.events WHERE kind = 'hook'"), 1, 'retries add no events');
 like(join('', $cluster->run(qw(pg_haops doctor --data), $cluster->data('n1'))), qr/on_promote fails on n1/, 'doctor');
 unlink "$dir/promote.fail";

@@ -36,7 +36,7 @@ told($standby, qr/priority 70 for member "$standby", requested by role alice fro
 my $refused = $cluster->sql_or_error($leader, "$alice; SELECT haops.set_sync(2, 3)");
 ok(!defined $refused, 'a change that is refused');
 unlike(($cluster->run('pg_haops', 'status', '--events', '--data', $cluster->data($leader)))[1],
-	qr/commits (?:now )?wait for 2/, 'is none in the trail');
+	qr/standbys set to 2|waits for is now 2/, 'is none in the trail');
 $cluster->sql($leader, q{CREATE FUNCTION pauses() RETURNS text SECURITY DEFINER RETURN haops.pause();
 	INSERT INTO haops.alert_rule (name, query, enabled) VALUES ('pauses', 'SELECT public.pauses()', false)});
 like($cluster->sql($leader, "SELECT note FROM haops.preview_alert('pauses')"),

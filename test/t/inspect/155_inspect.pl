@@ -92,7 +92,7 @@ $holder->do('BEGIN; LOCK TABLE held IN ACCESS EXCLUSIVE MODE; ALTER SEQUENCE hel
 	LOCK TABLE pg_trigger IN ACCESS EXCLUSIVE MODE');
 is(sql("SELECT string_agg(\"check\" || ': ' || finding, ' ') FROM haops.inspect()
 	WHERE severity = 'not checked' AND \"check\" <> 'recovery_conflicts'"),
-	join(' ', map { "$_: not checked because canceling statement due to lock timeout" }
+	join(' ', map { "$_: not checked because of an error: canceling statement due to lock timeout" }
 		qw(disabled_triggers)),
 	'RT3 a catalog that is locked costs only the checks that read it; a table that is, none');
 $holder->do('ROLLBACK');

@@ -70,7 +70,7 @@ test_chinese(void **state)
 	assert_string_equal(text,
 						"\U0001F7E0 警告：n1 已宕机，n2 已接管：请修复 n1 [prod, pg_haops]\n"
 						"n1 发生故障、被停止或失联。n2 已开始接受写入。"
-						"请重新启动 n1，启动后会自动重新加入。"
+						"请启动 n1，启动后会自动重新加入集群。"
 						"该成员恢复之前，再次发生故障将无法自动切换。\n"
 						"时间: 2026-11-22 18:31:07 +08:00\n"
 						"执行: pg_haops status --language zh\n"
@@ -312,7 +312,7 @@ test_words_of_others(void **state)
 	record.kind = HA_EVENT_KIND_HOOK;
 	set_stored_text(&record, "hook promote ended with status 1 after 2 ms: token=secret");
 	ha_card_make(&card, &event, &context);
-	assert_string_equal(card.detail, "hook promote exited with status 1 after 2 ms");
+	assert_string_equal(card.detail, "hook promote exited with code 1 after 2 ms");
 
 	event.kind = HA_CLUSTER_EVENT_TROUBLE;
 	record.kind = HA_EVENT_KIND_SERVER;

@@ -25,9 +25,12 @@ test_arguments(void **state)
 }
 
 static void
-test_quoted_names_stay(void **state)
+test_names_stay(void **state)
 {
 	(void) state;
+	assert_chinese("n2 needs a restart to apply recovery_min_apply_delay",
+				   "n2 需要重启才能使 recovery_min_apply_delay 生效");
+	assert_chinese("n2: its disk is full", "n2: 磁盘已满");
 	assert_chinese("\"the data directory\" is not readable, so pg_rewind would fail with this member as its source",
 				   "无法读取 \"the data directory\"，以本节点为源的 pg_rewind 会失败");
 }
@@ -117,7 +120,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_arguments),
-		cmocka_unit_test(test_quoted_names_stay),
+		cmocka_unit_test(test_names_stay),
 		cmocka_unit_test(test_parts),
 		cmocka_unit_test(test_reason_of_an_event),
 		cmocka_unit_test(test_every_row_is_found),
