@@ -80,7 +80,9 @@ ha_channel_server_write(const HaChannelServer *server, const char *name, const H
 	if (!request(server, "pad", "", "", fault))
 		return false;
 	if (strlen(reply) < 2 * file->length)
-		return ha_fault(fault, NULL, "%s did not send a valid one-time key for encrypting the channel file",
+		return ha_fault(fault, NULL,
+						"could not send the channel's settings to %s: that node's reply did not contain a "
+						"valid encryption key",
 						server->name);
 	for (size_t i = 0; i < file->length; i++)
 		snprintf(data + 2 * i, 3, "%02x", (unsigned char) file->bytes[i] ^ byte_at(reply, i));

@@ -65,9 +65,10 @@ const HaTransition ha_roles_table[] = {
 	 "restarting PostgreSQL, because an operator forces this member to be the leader without a majority",
 	 "操作员在没有多数派时强制本节点成为主库：PostgreSQL 为此重启"},
 	{FROM(OPENING), BY(DEPOSED), TO(FOLLOWER),
-	 "a higher term has begun: this member gives up the leadership before it took writes",
+	 "a higher term has begun: this member is giving up the leadership; it has not accepted any writes",
 	 "更高的任期已开始：本节点在接受写入之前放弃主库身份"},
-	{FROM(OPENING), BY(RESIGN), TO(RESIGNING), "this member resigns before it took writes", "本节点在接受写入之前卸任"},
+	{FROM(OPENING), BY(RESIGN), TO(RESIGNING),
+	 "this member is giving up the leadership; it has not accepted any writes", "本节点在接受写入之前卸任"},
 	{FROM(OPENING), BY(HOLD), TO(HELD), "this member no longer takes part in the cluster", "本节点不再参与集群"},
 
 	{FROM(LEADER), BY(TRANSFER), TO(TRANSFERRING), "a switchover begins: no commit is acknowledged until it ends",

@@ -11,6 +11,10 @@ static const struct
 	const char *english;
 	const char *stored;
 } details[] = {
+	{.english = "this member is giving up the leadership; it has not accepted any writes",
+	 .stored = "this member resigns before it took writes"},
+	{.english = "a higher term has begun: this member is giving up the leadership; it has not accepted any writes",
+	 .stored = "a higher term has begun: this member gives up the leadership before it took writes"},
 	{.english = "this member is in the cluster configuration, and takes part again",
 	 .stored = "the configuration names this member: it takes part again"},
 	{.english = "member started; it waits one election timeout before it votes or campaigns",
