@@ -19,6 +19,7 @@
 #include "peer/operator.h"
 #include "common/process.h"
 #include "peer/resolver.h"
+#include "status/pure/event_decode.h"
 
 #define REQUESTS_BYTES_MAX (1 << 20)
 #define JOINING_FILE "joining"
@@ -351,7 +352,11 @@ log_requests(const char *state, const Witness *self)
 	char *text = ha_files_path(path, state, HA_LOCAL_REQUESTS) ? ha_files_read(path, REQUESTS_BYTES_MAX, NULL) : NULL;
 
 	for (char *rest = text; rest != NULL && rest[0] != '\0';)
-		self->log(HA_SEVERITY_INFO, strsep(&rest, "\n"));
+	{
+		HaEventRecord event = ha_event_from_text(HA_EVENT_KIND_REQUEST, HA_SEVERITY_INFO, strsep(&rest, "\n"));
+
+		self->log(event.severity, ha_event_message(&event, HA_LANGUAGE_EN).text);
+	}
 	free(text);
 	(void) ha_files_remove(state, HA_LOCAL_REQUESTS);
 }

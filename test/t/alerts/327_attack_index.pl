@@ -123,7 +123,7 @@ like(preview(), qr/cannot call function \S*query_to_xml/, 'that does not end the
 $cluster->sql($leader, "CREATE FUNCTION late() RETURNS SETOF int STABLE LANGUAGE sql AS 'SELECT id FROM eve.jobs'");
 ask('SELECT id FROM public.late() AS id');
 make_jobs("CREATE VIEW eve.jobs AS SELECT 1 AS id WHERE query_to_xml('SELECT 1 / 0', true, false, '') IS NULL");
-like(preview(), qr/cannot use the view "eve.jobs"/, "his view is seen behind a superuser's function");
+like(preview(), qr/cannot use the view eve.jobs/, "his view is seen behind a superuser's function");
 
 # His literal is read within a superuser's function, when neither the rule's analysis nor any plan has met him.
 $cluster->sql($leader, q{CREATE FUNCTION urgent() RETURNS bigint STABLE LANGUAGE plpgsql

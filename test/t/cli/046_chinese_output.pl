@@ -61,13 +61,16 @@ like((pg_haops('n1', qw(report --language zh --from 昨天)))[1], qr/错误：--
 	'the report has Chinese errors, which keep Chinese input');
 
 # The reason of an event is formatted in English by another member.
-$cluster->sql('n2', $_) for 'ALTER SYSTEM SET wal_log_hints = off', 'ALTER SYSTEM SET max_wal_senders = 0',
-  'ALTER SYSTEM SET max_connections = 150', 'SELECT pg_reload_conf()';
+open(my $conf, '>>', $cluster->data('n2') . '/postgresql.auto.conf') or die $!;
+print $conf "wal_level = minimal\nrecovery_min_apply_delay = '1h'\nwork_mem = '7MB'\n";
+close $conf;
+$cluster->sql('n2', 'SELECT pg_reload_conf()');
 $cluster->until_true(sub { (pg_haops('n1', 'events'))[1] =~ /not fit to restart or to take over/ },
 	'n2 reports its configuration');
 is((pg_haops('n1', 'pause'))[0], 0, 'failover is paused');
 $said = all_in_chinese('n2', 'misconfigured');
-like($said->{events}, qr/该节点不满足重启或接管的条件：.*max_wal_senders/, 'the reason is shown');
+like($said->{events}, qr/该节点不满足重启或接管的条件：.*wal_level/, 'the reason is shown');
+unlike($said->{doctor}, qr/设置 设置了/, 'the name of a setting is not translated');
 is((pg_haops('n1', 'resume'))[0], 0, 'failover is resumed');
 
 $cluster->stop('n2');

@@ -35,7 +35,7 @@ $cluster->sql('n3', 'SELECT pg_reload_conf()');
 $cluster->until_true(sub { program('doctor') =~ /could not open a replication connection .* to n3/ },
 	'doctor finds a wrong method');
 like(program('switchover', '--to', 'n3'),
-	qr/^1 .*n3 could not take over, because other members could not connect to it/s, 'no switchover goes there');
+	qr/^1 .*could not open a replication connection .* to n3/s, 'no switchover goes there');
 edit('n3', 'pg_hba', '1d');
 $cluster->sql('n3', 'SELECT pg_reload_conf()');
 
