@@ -180,6 +180,7 @@ for my $language (qw(en zh))
 	HaBackup::write_file("$ENV{HA_NIGHT}/night_$language.html",
 		HTTP::Tiny->new->get("http://127.0.0.1:$receiver->{ready}{http}/?channel=feishu:$language&last=19")->{content})
 	  if $ENV{HA_NIGHT};
+	next if $ENV{HA_NIGHT};    # This run renews the recorded messages.
 	is_deeply([ split /\n/, $said ], [ split /\n/, HaBackup::read_file("test/t/night_shift.$language.txt") ],
 		"the messages in $language");
 }

@@ -111,7 +111,7 @@ is($backup->drill->{verdict}, 'passed', 'a drill across a failover with a laggin
 my ($object) = glob "$dir/s3/bucket/backups/archive/s/*/*/$inherited-*";
 $backup->stop;
 rename $object, "$dir/object" or die "$inherited: $!";
-like(join(' ', @{ $backup->drill }{qw(verdict reason)}), qr/^failed .*hole.*$inherited/, 'a hole fails it');
+like(join(' ', @{ $backup->drill }{qw(verdict reason)}), qr/^failed .*WAL gap.*$inherited/, 'a hole fails it');
 rename "$dir/object", $object or die $!;
 $backup->start(qw(--drill-every never));
 HaBackup::write_file("$dir/server.conf", $config =~ s/\[global\]\n/$&backup-standby=y\n/r);

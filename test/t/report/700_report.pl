@@ -37,7 +37,7 @@ $cluster->until_true(sub {
 my $json = decode_json(report(qw(--format json)));
 my %rows = map { ($_->{title} => $_->{rows}) } @{ $json->{sections} };
 is(join(' ', map { $_->{member} } @{ $rows{Connections} }), 'n1 n2 n3', 'all members are asked');
-like(join('', map { $_->{message} } @{ $rows{'Changes of the leader, and trouble'} }),
+like(join('', map { $_->{message} } @{ $rows{'Leader changes and failures'} }),
 	qr/switchover: .*leader of term 2/,
 	'a change of the leader is listed');
 is($rows{'The largest tables'}[0]{size}, sql('SELECT pg_size_pretty(max(total_bytes)) FROM haops.table_stats'),
