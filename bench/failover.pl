@@ -201,7 +201,8 @@ sub phases
 
 		next if $after < 0 || $phase{open_s};
 		$phase{"$event->{kind}_s"} //= $after if $event->{kind} =~ /^(?:elected|promote|open)$/;
-		$phase{campaign_repeated} = 1 if $event->{text} =~ /did not win the election/ && $event->{member} eq $new->{name};
+		$phase{campaign_repeated} = 1 if $event->{text} =~ /did not win the election/
+		  && $event->{member} eq $new->{name};
 		$first //= $event->{member} if $event->{text} =~ /starting pre-vote/;
 		$phase{first_campaign_won} //= 0 if $event->{text} =~ /did not win the election/ && $event->{member} eq $first;
 	}

@@ -149,8 +149,8 @@ const HaTranslation ha_translations_settings[] = {
 	/* The sandbox refuses these queries of rules. */
 	{"a rule cannot call function %s, which is owned by neither the rule's owner nor a superuser",
 	 "规则不能调用函数 %1：其属主既不是规则的属主，也不是超级用户"},
-	{"a rule cannot use the %s \"%s\", which is owned by neither the rule's owner nor a superuser",
-	 "规则不能使用 \"%2\"（%1）：其属主既不是规则的属主，也不是超级用户"},
+	{"a rule cannot use the %s %s, which is owned by neither the rule's owner nor a superuser",
+	 "规则不能使用 %1 %2：其属主既不是规则的属主，也不是超级用户"},
 	{"view", "视图"},
 	{"foreign table", "外部表"},
 	{"row-level security policy of", "带行级安全策略的表"},

@@ -11,7 +11,8 @@ my $dir = $cluster->dir;
 sub run { return $cluster->run('pg_haops', @_, '--data', $cluster->data('n1')) }
 sub told { return join '', (run(@_))[ 1, 2 ] }
 
-like(told('doctor'), qr/^warning +the cluster has no standby that can become the leader/m, 'one member alone is no fault');
+like(told('doctor'), qr/^warning +the cluster has no standby that can become the leader/m,
+	'one member alone is no fault');
 
 told(qw(config set work_mem=6MB));
 $cluster->sql('n1', "ALTER SYSTEM SET $_") for 'max_replication_slots = 33', "listen_addresses = '127.0.0.1'";
