@@ -109,7 +109,8 @@ sub _translations
 # Returns what is wrong with the messages of these sources, as [path, line, what, the words of a habit].
 sub complaints
 {
-	my @sources = grep { $_->{path} =~ m{^src/} && $_->{path} !~ m{/vendor/} } @_;
+	my (@all) = @_;
+	my @sources = grep { $_->{path} =~ m{^src/} && $_->{path} !~ m{/vendor/} } @all;
 	my %strings = map { $_->{path} => [ strings($_) ] } @sources;
 	my @lists = sort grep { m{/translation_\w+\.c$} } keys %strings;
 	my %is_list = map { $_ => 1 } @lists;

@@ -88,11 +88,12 @@ ha_switchover_check_target(HaReach *reach, const HaStatus *leader, const HaMembe
 	const HaMemberLogin login = {&reach->contact.key, target, "pg_haops switchover", .limit_us = SQL_LIMIT_US};
 	HaFault said = {.text = ""};
 
-	if (target != NULL)
-		(void) ha_pgconn_value(ha_member_login(&login), HA_SQL("SELECT 1"), NULL, 0, &said);
-	if (target != NULL && reach->is_local && ha_reach_wal_refused(reach, target, said.text[0] == '\0', fault))
+	if (target == NULL)
+		return true;
+	(void) ha_pgconn_value(ha_member_login(&login), HA_SQL("SELECT 1"), NULL, 0, &said);
+	if (reach->is_local && ha_reach_wal_refused(reach, target, said.text[0] == '\0', fault))
 		return false;
-	if (target != NULL && said.text[0] == '\0')
+	if (said.text[0] == '\0')
 		return check_clients(reach, leader, target, fault) && check_plugins(reach, leader, target, fault);
 	/* One that is down is refused by the leader, in other words. */
 	if (ha_foreign_says(said.text, HA_FOREIGN_HANDSHAKE_FAILURE) || said.code == HA_FAULT_SERVER_BROKEN ||

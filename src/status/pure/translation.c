@@ -261,16 +261,16 @@ add_chinese(HaText *text, Span message, int depth)
 		depth < DEPTH_MAX							 ? find_translation(message, &args) :
 													   NULL;
 	int kind = row == NULL && depth < DEPTH_MAX ? choose_separator(message) : NO_SEPARATOR;
-	Span rest = message;
+	const char *separator = kind != NO_SEPARATOR ? find_separator(message, kind) : NULL;
+	Span rest = {separator, message.end, message.cut};
 	bool translated;
 
 	if (row != NULL)
 		add_row(text, row->chinese, &args, depth);
-	else if (kind == NO_SEPARATOR)
+	else if (separator == NULL)
 		add_span(text, message);
-	if (kind == NO_SEPARATOR)
+	if (separator == NULL)
 		return row != NULL;
-	rest.start = find_separator(message, kind);
 	translated = add_chinese(text, (Span){message.start, rest.start, false}, depth + 1);
 
 	/* The format of an optional clause begins with its semicolon. */
