@@ -18,7 +18,7 @@ cmp_ok(time, '<', $until, 'endless requests for a hello are cut off');
 
 $socket = IO::Socket::INET->new($cluster->place('n1', 'peer')) or die $!;
 syswrite($socket, in_records("\1\2\0\0" . "\3" x 2000));
-ok(eval { $cluster->until_logged('n1', qr/closed the connection from \S+: the peer does not use/) },
+ok(eval { $cluster->until_logged('n1', qr/before authentication: the peer does not use/) },
 	'and so is a hello that is too long');
 unlike($cluster->log_of('n1'), qr/lease has expired/, 'the lease is kept');
 
