@@ -94,6 +94,8 @@ const HaTranslation ha_translations_command[] = {
 	{"--%s: \"%.40s\" is not between %ld and %ld %s", "--%1：\"%2\" 不在 %3 到 %4 之间（单位：%5）"},
 
 	/* These errors come from the command report. */
+	{"no server is running in \"%s\"", "\"%1\" 中没有正在运行的服务器"},
+	{"start the server", "请启动服务器"},
 	{"specify another file", "请指定其他文件"},
 	{"\"%s\" is not a pg_haops report, or could not be read", "\"%1\" 不是 pg_haops 的报告，或无法读取"},
 	{"the unsent report was saved in \"%s\"", "未发送的报告已保存到 \"%1\""},
