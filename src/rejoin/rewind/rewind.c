@@ -326,7 +326,7 @@ hear(void *self, const char *line)
 	if (percent < 0 || hearing->teller.tell == NULL || percent < hearing->told + TELL_PERCENT)
 		return;
 	hearing->told = percent;
-	snprintf(text, sizeof(text), "rewind in progress: %d %% copied", percent);
+	snprintf(text, sizeof(text), "rewound %d %% so far", percent);
 	hearing->teller.tell(hearing->teller.self, text);
 }
 

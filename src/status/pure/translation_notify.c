@@ -155,7 +155,7 @@ const HaTranslation ha_translations_notify[] = {
 	{"rewinding to %s, the leader of term %llu", "正在以任期 %2 的主库 %1 为源进行回退"},
 	{"restarting an interrupted rewind against %s, the leader of term %llu",
 	 "正在以任期 %2 的主库 %1 为源，重新执行被中断的回退"},
-	{"rewind in progress: %d %% copied", "正在回退：已复制 %1%"},
+	{"rewound %d %% so far", "正在回退：已复制 %1%"},
 	{"fetched %s from the %s", "已获取 %1，来源：%2"},
 	{"cloning from %s", "正在从 %1 克隆"},
 	{"copying from %s instead of the leader, because it has the tag clone-from",
