@@ -25,12 +25,14 @@ API_SQL = runtime/server/00_header runtime/server/10_schema cluster/server/clust
 	inspect/server/bloat/bloat inspect/server/indexes/indexes inspect/server/indexes/foreign_keys \
 	inspect/server/indexes/index_samples inspect/server/indexes/index_usage \
 	inspect/server/replication inspect/server/statements \
-	$(addprefix inspect/server/history/,history statement_history lock_history) \
+	$(addprefix inspect/server/history/,history statement_history lock_history error_history plan_history) \
+	inspect/server/history/growth \
 	inspect/server/explain/explain inspect/server/tables inspect/server/health inspect/server/sequences \
 	inspect/server/monitor/samples inspect/server/vacuum inspect/server/logical inspect/server/inspect_objects \
 	inspect/server/inspect_checks inspect/server/inspect backup/server/backup backup/server/drills \
 	alerts/server/classify alerts/server/alerts alerts/server/silences alerts/server/flow alerts/server/channels \
-	alerts/server/sessions alerts/server/rules alerts/server/rules_data alerts/server/rules_backup \
+	alerts/server/sessions alerts/server/causes alerts/server/baselines \
+	alerts/server/rules alerts/server/rules_data alerts/server/rules_backup \
 	report/server/report_statements report/server/report_parts report/server/report_databases \
 	report/server/report report/server/brief \
 	upgrade/server/legacy_views upgrade/server/legacy_rules upgrade/server/rule_merge extension/server/99_grants

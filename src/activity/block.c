@@ -158,6 +158,18 @@ ha_activity_block_is_intact(const HaActivityBlock *block)
 	return u32_at(block->data + 4) == ha_checksum_crc32c(block->data + SUMMED_FROM, block->size - SUMMED_FROM);
 }
 
+static int
+compare_ids(const void *left, const void *right)
+{
+	return (*(const int64_t *) left > *(const int64_t *) right) - (*(const int64_t *) left < *(const int64_t *) right);
+}
+
+static bool
+is_wanted(const HaActivityFilter *filter, int64_t id)
+{
+	return filter->ids == NULL || bsearch(&id, filter->ids, filter->id_count, sizeof(id), compare_ids) != NULL;
+}
+
 /* `number` translates the block's strings into the table's. */
 static bool
 decode_rows(HaReader *reader, const HaActivityBlock *block, const uint32_t *number, uint64_t strings,
@@ -177,9 +189,10 @@ decode_rows(HaReader *reader, const HaActivityBlock *block, const uint32_t *numb
 		ok = ok && ha_activity_table_intern(table, filter->database_oid, &wanted[oid_label]);
 	for (uint64_t rows = get_number(reader, reader->size); ok && rows > 0 && !reader->bad; rows--)
 	{
-		bool matches = true;
+		bool matches;
 
 		id += get_number(reader, UINT64_MAX);
+		matches = is_wanted(filter, (int64_t) id);
 		entry.id = filter->replace_id ? filter->id : (int64_t) id;
 		for (uint32_t i = 0; i < block->labels; i++)
 		{

@@ -34,6 +34,8 @@ typedef struct HaActivityFilter
 {
 	const char *member;
 	const char *database_oid;
+	const int64_t *ids; /* in ascending order */
+	uint32_t id_count;
 	uint32_t ignore_labels;
 	bool replace_id;
 	int64_t id;

@@ -26,6 +26,8 @@ add_block(const HaActivityQuery *query, const HaActivityBlock *block, HaActivity
 	uint32_t oid_label = ha_activity_layout[query->kind].oid_label;
 	const HaActivityFilter filter = {.member = query->member,
 									 .database_oid = query->database_oid,
+									 .ids = query->ids,
+									 .id_count = query->id_count,
 									 .ignore_labels = query->ignore_labels | (oid_label != 0 ? 1U << oid_label : 0),
 									 .replace_id = query->ignore_id || query->step_ms > 0,
 									 .id = query->step_ms > 0 ? block->from_ms - block->from_ms % query->step_ms : 0};
@@ -43,14 +45,12 @@ add_block(const HaActivityQuery *query, const HaActivityBlock *block, HaActivity
 static bool
 fold_if_large(HaActivityResult *result)
 {
-	HaActivityKind kind = ha_activity_table_kind(result->table);
+	const HaActivityLayout *layout = &ha_activity_layout[ha_activity_table_kind(result->table)];
 
-	if ((kind != HA_ACTIVITY_STATEMENTS && kind != HA_ACTIVITY_SESSIONS) ||
+	if (!layout->has_texts ||
 		ha_activity_table_count(result->table) < 2 * MAX(result->folded_count, HA_ACTIVITY_ROWS_KEPT))
 		return true;
-	if (!ha_activity_table_fold(result->table,
-								kind == HA_ACTIVITY_STATEMENTS ? HA_STATEMENT_TOTAL_NS : HA_SESSION_SECONDS,
-								HA_ACTIVITY_ROWS_KEPT))
+	if (!ha_activity_table_fold(result->table, layout->weight, HA_ACTIVITY_ROWS_KEPT))
 		return false;
 	result->folded_count = ha_activity_table_count(result->table);
 	return true;
@@ -98,12 +98,12 @@ ha_activity_query(const HaActivityQuery *query, HaActivityResult *result, HaFaul
 
 /* A text is recorded once a day. */
 HaActivityTable *
-ha_activity_texts(const char *directory, const HaActivityResult *result, HaFault *fault)
+ha_activity_texts(const HaActivityQuery *period, HaFault *fault)
 {
-	const HaActivityQuery query = {.directory = directory,
+	const HaActivityQuery query = {.directory = period->directory,
 								   .kind = HA_ACTIVITY_TEXTS,
-								   .from_ms = result->since_ms - result->since_ms % HA_DAY_MS,
-								   .to_ms = result->until_ms - result->until_ms % HA_DAY_MS + HA_DAY_MS};
+								   .from_ms = period->from_ms - period->from_ms % HA_DAY_MS,
+								   .to_ms = period->to_ms - period->to_ms % HA_DAY_MS + HA_DAY_MS, .ids = period->ids, .id_count = period->id_count};
 	HaActivityResult texts;
 
 	if (ha_activity_query(&query, &texts, fault))

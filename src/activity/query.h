@@ -17,6 +17,8 @@ typedef struct HaActivityQuery
 	int64_t to_ms;
 	const char *member;		  /* NULL = all */
 	const char *database_oid; /* in decimal; NULL = all. That label is always summed over */
+	const int64_t *ids;		  /* in ascending order; NULL = all */
+	uint32_t id_count;
 
 	/* Columns to sum over; they are empty or 0 in the result. */
 	uint32_t ignore_labels; /* a bit for each */
@@ -44,8 +46,8 @@ typedef struct HaActivityResult
 #define HA_ACTIVITY_ROWS_KEPT 20000U
 extern bool ha_activity_query(const HaActivityQuery *query, HaActivityResult *result, HaFault *fault);
 
-/* The texts for a result of statements or sessions; the caller frees them. NULL with a fault. */
-extern HaActivityTable *ha_activity_texts(const char *directory, const HaActivityResult *result, HaFault *fault);
+/* The texts of the statements of a period, or of its `ids`; the caller frees them. NULL with a fault. */
+extern HaActivityTable *ha_activity_texts(const HaActivityQuery *period, HaFault *fault);
 
 /* NULL = not recorded. */
 extern const char *ha_activity_text(const HaActivityTable *texts, int64_t id);

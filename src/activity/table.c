@@ -145,10 +145,15 @@ ha_activity_table_intern(HaActivityTable *table, const char *string, uint32_t *n
 static void
 combine(const char *how, int64_t *value, const int64_t *other)
 {
+	bool replaces = false;
+
 	for (int i = 0; how[i] != '\0'; i++)
 	{
 		if (how[i] != '+')
-			value[i] = (other[i] < value[i]) == (how[i] == '<') ? other[i] : value[i];
+		{
+			replaces = how[i] == '=' ? replaces : (other[i] < value[i]) == (how[i] == '<');
+			value[i] = replaces ? other[i] : value[i];
+		}
 		else if (__builtin_add_overflow(value[i], other[i], &value[i]))
 			value[i] = INT64_MAX;
 	}

@@ -44,10 +44,8 @@ read_ranked(Ranking *ranking, HaActivityKind kind, uint32_t labels, bool by_id, 
 static bool
 read_texts(Ranking *ranking)
 {
-	const HaActivityResult period = {.since_ms = ranking->period->from_ms, .until_ms = ranking->period->to_ms};
-
 	if (ranking->trusted)
-		ranking->texts = ha_activity_texts(ranking->period->directory, &period, ranking->fault);
+		ranking->texts = ha_activity_texts(ranking->period, ranking->fault);
 	return !ranking->trusted || ranking->texts != NULL;
 }
 

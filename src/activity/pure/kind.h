@@ -14,7 +14,7 @@
 #define HA_DAY_MS (24 * HA_HOUR_MS)
 
 #define HA_ACTIVITY_LABELS_MAX 16
-#define HA_ACTIVITY_VALUES_MAX 12
+#define HA_ACTIVITY_VALUES_MAX 13
 
 typedef enum HaActivityKind
 {
@@ -24,10 +24,15 @@ typedef enum HaActivityKind
 	HA_ACTIVITY_LOCKS,
 	HA_ACTIVITY_DATABASES,
 	HA_ACTIVITY_TEXTS,
+	HA_ACTIVITY_ERRORS, /* Release 1.1 skips this kind and the following ones. */
+	HA_ACTIVITY_DDL,
+	HA_ACTIVITY_PLANS,
+	HA_ACTIVITY_CONNECTIONS,
+	HA_ACTIVITY_TABLES,
 	HA_ACTIVITY_KINDS
 } HaActivityKind;
 
-/* The first labels of each kind but texts. Load has only the member, databases have no user. */
+/* The first labels of each kind but texts. Load has only the member, databases and tables have no user. */
 enum
 {
 	HA_LABEL_MEMBER,
@@ -49,7 +54,8 @@ enum
 	HA_LOAD_PRIMARY,	   /* samples taken as a primary */
 	HA_LOAD_UNTIL_MS,	   /* time of the last sample */
 	HA_LOAD_STATEMENTS_MS, /* of the last sample of statements */
-	HA_LOAD_RESET_MS	   /* of the last one before pg_stat_statements was reset; 0 = it was not */
+	HA_LOAD_RESET_MS,	   /* of the last one before pg_stat_statements was reset; 0 = it was not */
+	HA_LOAD_LAG_MS		   /* greatest replay lag of a standby */
 };
 
 /* Active sessions. The id is the query id. A session that does not wait has "CPU" as type and event. */
@@ -111,7 +117,8 @@ enum
 	HA_LOCK_PID, /* 0 = a prepared transaction */
 	HA_LOCK_WAITS,
 	HA_LOCK_WAITED_MS,
-	HA_LOCK_PEAK /* most sessions that waited for this blocker at once */
+	HA_LOCK_PEAK, /* most sessions that waited for this blocker at once */
+	HA_LOCK_TEXT_ID /* of its statement, if it has held up replay; otherwise 0 */
 };
 
 /* Increase of the counters of pg_stat_database. The id is the database's OID. */
@@ -125,6 +132,78 @@ enum
 	HA_DATABASE_DEADLOCKS,
 	HA_DATABASE_COMMITS,
 	HA_DATABASE_ROLLBACKS
+};
+
+/*
+ * Errors that clients got, and committed statements that can change a plan (DDL). The id is the query id, or a hash of
+ * the text. DDL has no SQLSTATE, message or other statement. Rows for which there was no room are only counted: they
+ * have the id 0 and no SQLSTATE.
+ */
+enum
+{
+	HA_ERROR_APPLICATION = HA_LABEL_USER + 1,
+	HA_ERROR_DATABASE_OID,
+	HA_ERROR_SQLSTATE,
+	HA_ERROR_MESSAGE,
+	HA_ERROR_OTHER_ID /* in decimal: of the statement that a deadlock's victim waited for */
+};
+
+enum
+{
+	HA_ERROR_COUNT,
+	HA_ERROR_FIRST_MS,
+	HA_ERROR_LAST_MS,
+	HA_ERROR_NO_QUERY_ID,
+	HA_ERROR_IN_RECOVERY /* the part of the count that a standby raised */
+};
+
+/* The generic plan of a statement, stored when its shape changes and once a day. The id is the query id. */
+enum
+{
+	HA_PLAN_DATABASE_OID = HA_LABEL_USER + 1,
+	HA_PLAN_STORED, /* the time in decimal, so that a plan that returns is a row of its own */
+	HA_PLAN_SHAPE,	/* a hash of the nodes, without their estimates */
+	HA_PLAN_TEXT,	/* empty if the statement could not be planned */
+	HA_PLAN_STEPS,	/* a line for each different scan, join and sort; the scans come first */
+	HA_PLAN_ADVICE, /* a line for each missing index */
+	HA_PLAN_NOTE	/* what was assumed, or why there is no plan */
+};
+
+enum
+{
+	HA_PLAN_AT_MS,
+	HA_PLAN_ANALYZED_MS /* the last ANALYZE of any of its tables; 0 = unknown */
+};
+
+/* Client connections. The id is 0. Those of rare applications are added up without a user and an application. */
+enum
+{
+	HA_CONNECTION_APPLICATION = HA_LABEL_USER + 1,
+	HA_CONNECTION_DATABASE_OID
+};
+
+enum
+{
+	HA_CONNECTION_SECONDS,
+	HA_CONNECTION_PEAK,
+	HA_CONNECTION_ACTIVE_SECONDS,
+	HA_CONNECTION_IN_TRANSACTION_SECONDS /* idle in a transaction */
+};
+
+/* The size of a table with its indexes and partitions, in two successive samples of the primary. The id is 0. */
+enum
+{
+	HA_TABLE_SCHEMA = HA_LABEL_DATABASE + 1,
+	HA_TABLE_NAME,
+	HA_TABLE_DATABASE_OID
+};
+
+enum
+{
+	HA_TABLE_FIRST_MS,
+	HA_TABLE_FIRST_BYTES,
+	HA_TABLE_LAST_MS,
+	HA_TABLE_LAST_BYTES
 };
 
 /* Texts have the id of their statement, the text as the only label, and one of these as the only value. */
@@ -144,11 +223,15 @@ typedef struct HaActivityRow
 typedef struct HaActivityLayout
 {
 	const char *name;
-	const char *combine; /* for each value: + is the sum, < the least, > the greatest */
-	int64_t file_ms;	 /* the period of one file */
+
+	/* For each value: + is the sum, < the least, > the greatest; = comes from the same row as the value before it. */
+	const char *combine;
+	int64_t file_ms; /* the period of one file */
 	uint32_t labels;
 	uint32_t oid_label; /* identifies the database across renames; 0 = none */
 	bool continuous;	/* time without a block is a gap, not idleness */
+	bool has_texts;		/* the id stands for a statement in the kind "texts" */
+	int weight;			/* with texts: the value by which the rows of a large result are kept or folded */
 } HaActivityLayout;
 
 extern const HaActivityLayout ha_activity_layout[HA_ACTIVITY_KINDS];

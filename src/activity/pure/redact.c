@@ -5,117 +5,18 @@
 
 #include <string.h>
 
-#define SPACE " \t\n\r\f\v"
-#define DIGITS "0123456789"
+#include "activity/pure/token.h"
 
-static bool
-is_letter(char c)
-{
-	return ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '_' || (unsigned char) c >= 0x80;
-}
-
-static bool
-is_digit(char c)
-{
-	return c >= '0' && c <= '9';
-}
-
-/* Each of these returns the length of the token that starts here, or 0. An unfinished one takes the rest. */
-
-static size_t
-comment_length(const char *at)
-{
-	size_t length = 2;
-	int depth = 1;
-
-	if (strncmp(at, "--", 2) == 0)
-		return strcspn(at, "\n\r");
-	if (strncmp(at, "/*", 2) != 0)
-		return 0;
-	while (depth > 0 && at[length] != '\0')
-	{
-		int change = (strncmp(at + length, "/*", 2) == 0) - (strncmp(at + length, "*/", 2) == 0);
-
-		depth += change;
-		length += change != 0 ? 2 : 1;
-	}
-	return length;
-}
-
-/* Whether a quote after a backslash ends a string depends on the session's settings, so all the rest goes. */
-static size_t
-string_length(const char *at)
-{
-	size_t length = 0;
-
-	while (at[length] == '\'')
-	{
-		length += 1 + strcspn(at + length + 1, "'");
-		if (at[length] == '\0' || at[length - 1] == '\\')
-			return strlen(at);
-		length++;
-	}
-	return length;
-}
-
-static size_t
-dollar_string_length(const char *at)
-{
-	size_t tag = 1;
-
-	if (at[0] != '$' || is_digit(at[1]))
-		return 0;
-	while (is_letter(at[tag]) || is_digit(at[tag]))
-		tag++;
-	if (at[tag++] != '$')
-		return 0;
-	for (const char *end = strchr(at + tag, '$'); end != NULL; end = strchr(end + 1, '$'))
-	{
-		if (strncmp(end, at, tag) == 0)
-			return (size_t) (end - at) + tag;
-	}
-	return strlen(at);
-}
-
-/* A name, a number, a parameter, or one other character. */
-static size_t
-word_length(const char *at)
-{
-	size_t length = 1;
-
-	if (at[0] == '"')
-	{
-		length += strcspn(at + 1, "\"");
-		return length + (at[length] != '\0');
-	}
-	if (at[0] == '$')
-		return 1 + strspn(at + 1, DIGITS);
-	while ((is_letter(at[0]) || is_digit(at[0])) &&
-		   (is_letter(at[length]) || is_digit(at[length]) || at[length] == (is_digit(at[0]) ? '.' : '$')))
-		length++;
-	return length;
-}
-
-static bool
-is_keyword(const char *at, size_t length, const char *keyword)
-{
-	size_t same = 0;
-
-	while (same < length && (at[same] | 0x20) == keyword[same])
-		same++;
-	return same == length && keyword[same] == '\0';
-}
-
-static bool
-is_query(const char *at)
+bool
+ha_redact_is_query(const char *at)
 {
 	static const char *const keyword[] = {"select", "insert", "update", "delete", "merge", "with", "values", "table"};
 
 	for (size_t skip = 1; skip > 0; at += skip)
-		skip = strspn(at, SPACE "(") + comment_length(at);
+		skip = strspn(at, HA_TOKEN_SPACE "(") + ha_token_comment(at);
 	for (size_t k = 0; *at != '\0' && k < sizeof(keyword) / sizeof(keyword[0]); k++)
 	{
-		if (is_keyword(at, word_length(at), keyword[k]))
+		if (ha_token_is(at, ha_token_word(at), keyword[k]))
 			return true;
 	}
 	return false;
@@ -138,35 +39,35 @@ place_after(Place place, const char *at, size_t length)
 {
 	if (*at == ';')
 		return AT_START;
-	if (place == AT_START && (is_keyword(at, length, "alter") || is_keyword(at, length, "create")))
+	if (place == AT_START && (ha_token_is(at, length, "alter") || ha_token_is(at, length, "create")))
 		return IN_DEFINITION;
-	if ((place == AT_START || place == IN_DEFINITION) && is_keyword(at, length, "set"))
+	if ((place == AT_START || place == IN_DEFINITION) && ha_token_is(at, length, "set"))
 		return IN_SET;
-	if (place == IN_SET && (*at == '=' || is_keyword(at, length, "to")))
+	if (place == IN_SET && (*at == '=' || ha_token_is(at, length, "to")))
 		return IN_VALUE;
 	if (place >= IN_DEFINITION)
 		return place;
-	if (is_keyword(at, length, "by") || (place == AFTER_ORDINAL && *at == ','))
+	if (ha_token_is(at, length, "by") || (place == AFTER_ORDINAL && *at == ','))
 		return AT_ORDINAL;
-	if (place == AFTER_ORDINAL && (is_keyword(at, length, "asc") || is_keyword(at, length, "desc")))
+	if (place == AFTER_ORDINAL && (ha_token_is(at, length, "asc") || ha_token_is(at, length, "desc")))
 		return place;
-	return place == AT_ORDINAL && is_digit(*at) && length <= 2 ? AFTER_ORDINAL : IN_OTHER;
+	return place == AT_ORDINAL && ha_token_is_digit(*at) && length <= 2 ? AFTER_ORDINAL : IN_OTHER;
 }
 
 void
 ha_redact(const char *sql, bool normalized, char *result, size_t size)
 {
-	bool query = normalized && is_query(sql);
+	bool query = normalized && ha_redact_is_query(sql);
 	Place place = AT_START;
 	bool masked = false; /* the value of this setting has its "?" */
 	size_t used = 0;
 
 	while (*sql != '\0' && used + 1 < size)
 	{
-		size_t comment = comment_length(sql);
-		size_t string = string_length(sql) + dollar_string_length(sql);
-		size_t length = comment + string > 0 ? comment + string : word_length(sql);
-		bool blank = comment > 0 || strchr(SPACE, *sql) != NULL;
+		size_t comment = ha_token_comment(sql);
+		size_t string = ha_token_string(sql) + ha_token_dollar_string(sql);
+		size_t length = comment + string > 0 ? comment + string : ha_token_word(sql);
+		bool blank = comment > 0 || strchr(HA_TOKEN_SPACE, *sql) != NULL;
 		bool value = place == IN_VALUE && *sql != ';';
 
 		place = blank ? place : place_after(place, sql, length);
@@ -176,7 +77,7 @@ ha_redact(const char *sql, bool normalized, char *result, size_t size)
 			if (!masked && used > 0 && result[used - 1] != ' ')
 				result[used++] = ' ';
 		}
-		else if (value || string > 0 || (is_digit(*sql) && !(query && place == AFTER_ORDINAL)))
+		else if (value || string > 0 || (ha_token_is_digit(*sql) && !(query && place == AFTER_ORDINAL)))
 		{
 			result[used++] = '?';
 			masked = value;
@@ -189,6 +90,50 @@ ha_redact(const char *sql, bool normalized, char *result, size_t size)
 			used += kept;
 		}
 		sql += length;
+	}
+	result[used] = '\0';
+}
+
+/* Expressions stand in parentheses after the colon of a line such as "Filter: (id = 7)", and estimates do not. */
+void
+ha_redact_plan(char *plan)
+{
+	const char *at = plan;
+	bool in_detail = false;
+	bool in_expression = false;
+	bool names_subplan = false;
+
+	while (*at != '\0')
+	{
+		size_t string = ha_token_string(at);
+		size_t length = string > 0 ? string : ha_token_word(at);
+		bool masked = string > 0 || (in_expression && !names_subplan && ha_token_is_digit(*at));
+
+		in_detail = *at != '\n' && (in_detail || *at == ':');
+		in_expression = in_detail && (in_expression || *at == '(');
+		if (*at != ' ')
+			names_subplan = ha_token_is(at, length, "subplan") || ha_token_is(at, length, "initplan");
+		memmove(plan, masked ? "?" : at, masked ? 1 : length);
+		plan += masked ? 1 : length;
+		at += length;
+	}
+	*plan = '\0';
+}
+
+void
+ha_redact_format(const char *format, char *result, size_t size)
+{
+	size_t used = 0;
+
+	for (; *format != '\0' && used + 1 < size; format++)
+	{
+		bool is_argument = format[0] == '%' && format[1] != '%';
+
+		if (format[0] == '%')
+			format += 1 + strspn(format + 1, HA_TOKEN_DIGITS "$#+-.*'hljzt");
+		if (*format == '\0')
+			break;
+		result[used++] = (char) (is_argument ? '?' : *format);
 	}
 	result[used] = '\0';
 }

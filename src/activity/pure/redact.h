@@ -16,4 +16,13 @@
  */
 extern void ha_redact(const char *sql, bool normalized, char *result, size_t size);
 
+/* Does the text begin like SELECT, INSERT, UPDATE, DELETE or MERGE? Other statements have no plan. */
+extern bool ha_redact_is_query(const char *sql);
+
+/* The format of a message with "?" for each argument, cut like the result of ha_redact(). */
+extern void ha_redact_format(const char *format, char *result, size_t size);
+
+/* The same as ha_redact() for the output of EXPLAIN, in place: the estimates stay, and the result is never longer. */
+extern void ha_redact_plan(char *plan);
+
 #endif

@@ -385,10 +385,12 @@ COMMENT ON FUNCTION haops_internal.alert_channels() IS 'see the view haops.alert
 CREATE VIEW haops.alerts AS
 	SELECT e.rule, e.severity,
 		CASE WHEN e.unknown_since IS NOT NULL THEN 'unknown' ELSE e.state END AS state,
-		e.summary, e.labels, e.value, e.starts_at, e.fired_at,
+		haops_internal.with_statements(e.summary, pg_catalog.now()) AS summary, e.labels, e.value, e.starts_at,
+		e.fired_at,
 		(SELECT pg_catalog.max(d.created_at) FROM haops.alert_notification d
 			WHERE d.alert_id = e.alert_id) AS notified_at,
-		e.suppressed_by, e.unknown_since, e.description, e.alert_id,
+		e.suppressed_by, e.unknown_since,
+		haops_internal.with_statements(e.description, pg_catalog.now()) AS description, e.alert_id,
 		(SELECT 'cannot be sent: this server has no usable channel; add one with pg_haops channel add'
 			WHERE NOT pg_catalog.pg_is_in_recovery()
 			AND NOT EXISTS (SELECT FROM haops_internal.alert_channels() c WHERE c.state <> 'unusable')) AS note,
@@ -439,7 +441,8 @@ COMMENT ON FUNCTION haops_internal.warn_outside_alert_database() IS
 
 CREATE VIEW haops.alert_history AS
 	SELECT e.alert_id, e.rule, coalesce(e.worst ->> 'severity', e.severity) AS severity,
-		coalesce(e.worst ->> 'summary', e.summary) AS summary, coalesce(e.worst -> 'labels', e.labels) AS labels,
+		haops_internal.with_statements(coalesce(e.worst ->> 'summary', e.summary), e.starts_at) AS summary,
+		coalesce(e.worst -> 'labels', e.labels) AS labels,
 		coalesce(e.worst ->> 'value', e.value) AS value, e.starts_at, e.fired_at, e.ended_at,
 		coalesce(e.ended_at, pg_catalog.clock_timestamp()) - e.starts_at AS lasted,
 		e.reason, d.notifications, d.sent, d.last_sent_at, e.severity AS last_severity, e.value AS last_value,

@@ -97,6 +97,7 @@ typedef enum HaEndReason
 	HA_END_SLOT_GONE, /* only a former leader has had a row for it */
 	HA_END_PATH_GONE, /* the tablespace that stood for its disk */
 	HA_END_BACKUP_GONE,
+	HA_END_USUAL_NOW,
 	HA_END_COUNT_RESET, /* of damaged pages: nobody has looked at them again */
 	HA_END_DISPLACED
 } HaEndReason;

@@ -110,6 +110,17 @@ $$;
 COMMENT ON FUNCTION haops_internal.alert_bare(jsonb) IS
 'the text that replaces the content of a notification that the receiver keeps refusing';
 
+CREATE FUNCTION haops_internal.alert_statements(words jsonb) RETURNS jsonb
+LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT words || jsonb_strip_nulls(jsonb_build_object(
+		'summary', haops_internal.with_statements(words ->> 'summary', now()),
+		'description', haops_internal.with_statements(words ->> 'description', now())))
+$$;
+COMMENT ON FUNCTION haops_internal.alert_statements(jsonb) IS
+'the words of a notification in one language, with the statements that they refer to';
+
 CREATE FUNCTION haops_internal.alert_claim(failing text[], through text, of_number bigint, most integer)
 RETURNS text
 LANGUAGE plpgsql VOLATILE STRICT PARALLEL UNSAFE
@@ -197,8 +208,10 @@ BEGIN
 			alone = d.alone + singly::integer
 		FROM chosen c
 		WHERE d.alert_id = c.alert_id AND d.transition = c.transition AND d.channel = c.channel
-		RETURNING c.place, d.content || jsonb_build_object('kind', d.kind,
+		RETURNING c.place, haops_internal.alert_statements(d.content) || jsonb_build_object('kind', d.kind,
 			'id', format('%s-%s', d.alert_id, d.transition))
+			|| CASE WHEN d.content ? 'zh'
+				THEN jsonb_build_object('zh', haops_internal.alert_statements(d.content -> 'zh')) ELSE '{}' END
 			|| CASE WHEN singly AND d.alone % 3 = 0 THEN haops_internal.alert_bare(d.content) ELSE '{}' END AS content)
 	SELECT jsonb_agg(c.content ORDER BY c.place) INTO notifications FROM claimed c;
 

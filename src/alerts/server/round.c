@@ -179,7 +179,7 @@ end(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify, 
  * connected, and a channel only while its file exists. A slot may not have come along to the next leader.
  */
 static HaEndReason
-reason_of_end(const HaAlertEntry *entry, const HaRule *rule, const char *leader)
+reason_of_end(const HaAlertEntry *entry, const HaRule *rule, const char *leader, int64 now_us)
 {
 	const char *slot_on = ha_book_label(entry, "slot_on");
 
@@ -189,6 +189,8 @@ reason_of_end(const HaAlertEntry *entry, const HaRule *rule, const char *leader)
 		return HA_END_GAP_STAYS;
 	if (ha_rule_has(rule->name, HA_RULE_ENDS_BY_RESET))
 		return HA_END_COUNT_RESET;
+	if (ha_rule_has(rule->name, HA_RULE_HAS_BASELINE) && now_us - entry->fired_us > USECS_PER_DAY)
+		return HA_END_USUAL_NOW;
 	if (rule->comparison == NULL || entry->value_now != NULL)
 		return HA_END_RESOLVED;
 	if (ha_rule_has(rule->name, HA_RULE_ROW_IS_ARCHIVE))
@@ -323,7 +325,7 @@ step(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule)
 		entry->fired_us = page->now_us;
 	if (entry->alert.state == HA_ALERT_OK)
 		end(page, entry, rule, notify, before.state == HA_ALERT_RESOLVING ? before.since_us : page->now_us,
-			reason_of_end(entry, rule, page->node));
+			reason_of_end(entry, rule, page->node, page->now_us));
 	else if (tell(page, entry, rule, notify) || changed)
 		ha_book_page_alert(page, entry, 0, HA_END_RESOLVED);
 }

@@ -96,15 +96,15 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'2 min', '1 min', '15 s', 'leader', '{node}',
 	'{member_down, member_still_down, standby_needs_clone, standby_no_wal, replay_paused}', '{node}',
 	$$SELECT l.standby AS node, CASE WHEN l.state NOT IN ('unknown', 'joining') AND (l.pid IS NOT NULL OR
-		l.last_seen IS NOT NULL) THEN extract(epoch FROM b.lag)::int END AS value, now() - b.lag AS since
-		FROM haops.replication_lag l, coalesce(l.lag, haops_internal.lag_at_least(l.standby, l.note)) b (lag)
+		l.last_seen IS NOT NULL) THEN extract(epoch FROM b.lag)::int END AS value, now() - b.lag AS since, w.*
+		FROM haops.replication_lag l, coalesce(l.lag, haops_internal.lag_at_least(l.standby, l.note)) b (lag),
+			haops_internal.replay_blocker(CASE WHEN b.lag >= '1 s' THEN l.standby END) w
 		WHERE (l.flush_lag_bytes <= 1048576) IS NOT true OR l.standby NOT IN (SELECT member FROM haops.cluster
 			WHERE state = 'delayed')$$,
 	'{node} is {value} behind',
-	'Queries on the standby return stale data, and a failover to it takes longer. Check its disk, long queries and '
-	'the network.',
+	'Queries on the standby return stale data, and a failover to it takes longer. {cause} {advice}',
 	'{node} 落后 {value}',
-	'该备库上的查询会读到旧数据，故障切换到该备库也会更慢。请检查其磁盘、长查询和网络。',
+	'该备库上的查询会读到旧数据，故障切换到该备库也会更慢。{cause_zh}{advice_zh}',
 	'TABLE haops_brief.replication_lag;'),
 (true, 'lag_bytes', 'warning', '>', 67108864, 1073741824, 33554432, 'bytes',
 	'3 min', '1 min', '15 s', 'leader', '{node}',
@@ -233,13 +233,15 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'如果该钩子负责切换 IP 地址，客户端可能无法连接主库。钩子会继续重试，其输出见服务器日志。',
 	'pg_haops events'),
 (true, 'disk_used', 'warning', '>', 80, 90, 75, 'percent', '0', '5 min', '1 min', 'every node', '{path}', '{}', '{}',
-	$$SELECT DISTINCT ON (d.filesystem) d.path, pg_size_pretty(d.free_bytes) AS free, d.used_percent AS value FROM
-		haops.disk_space d ORDER BY d.filesystem, d.place = 'tablespace', d.place, length(d.path), d.path$$,
+	$$SELECT DISTINCT ON (d.filesystem) d.path, pg_size_pretty(d.free_bytes) AS free, d.used_percent AS value, g.*
+		FROM haops.disk_space d, haops_internal.growing_table(d.used_percent > (
+			SELECT least(r.threshold, r.end_threshold) FROM haops.alert_rule r WHERE r.name = 'disk_used')) g
+		ORDER BY d.filesystem, d.place = 'tablespace', d.place, length(d.path), d.path$$,
 	'{node}: the disk of {path} is {value} full, {free} left',
-	'When the disk is full, writes fail or PostgreSQL stops. Check for WAL retained by slots or archiving, temporary '
-	'files and growing tables.',
+	'When the disk is full, writes fail or PostgreSQL stops. {growth} Also check for WAL retained by slots or '
+	'archiving, and for temporary files.',
 	'{node}：{path} 所在磁盘已用 {value}，剩余 {free}',
-	'磁盘写满后，写入会失败或 PostgreSQL 会停止。请检查复制槽或归档保留的 WAL、临时文件以及持续增长的表。',
+	'磁盘写满后，写入会失败或 PostgreSQL 会停止。{growth_zh}另请检查复制槽或归档保留的 WAL，以及临时文件。',
 	'TABLE haops_brief.disk_space;'),
 (true, 'checksum_failure', 'critical', '>', 0, NULL, NULL, NULL,
 	'0', '0', '1 min', 'every node', '{datid}', '{}', '{}',

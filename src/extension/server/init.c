@@ -19,6 +19,7 @@
 #include "extension/server/request_table.h"
 #include "fence/server/gate.h"
 #include "fence/server/shmem.h"
+#include "inspect/server/history/ddl_hook.h"
 #include "inspect/server/history/recorder.h"
 #include "inspect/server/history/shmem.h"
 #include "inspect/server/monitor/guc_samples.h"
@@ -147,6 +148,7 @@ _PG_init(void)
 	ha_preflight_install(ha_legacy_renew_files);
 	ha_shmem_install(shmem_parts, before_recovery);
 	ha_no_jit_install();
+	ha_ddl_hook_install();
 	ha_wal_format_install(wal_subjects, ha_preflight_member);
 	ha_standby_install(ha_preflight_member);
 	if (!ha_preflight_member)

@@ -503,6 +503,7 @@ AS $catalog$ SELECT jsonb_object_agg(code, jsonb_build_object('en', en, 'zh', zh
 ('section.connections', 'Connections', '连接'),
 ('section.blockers', 'Sessions that block others', '阻塞其他会话的会话'),
 ('section.statements', 'Statements that take the most time', '耗时最多的语句'),
+('gap.details_of_errors', 'too many different errors; some were only counted', '错误种类过多，部分错误仅计数'),
 ('gap.everything', 'no samples', '没有采样'),
 ('gap.statements', 'no statement statistics', '缺少语句统计'),
 ('gap.statements_before_a_reset', 'pg_stat_statements was reset', 'pg_stat_statements 被重置'),

@@ -7,11 +7,14 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "catalog/partition.h"
 #include "inspect/server/oidmap.h"
 #include "runtime/server/row.h"
 #include "inspect/server/sizes.h"
 #include "catalog/pg_index.h"
 #include "funcapi.h"
+#include "inspect/server/tables.h"
+#include "utils/hsearch.h"
 
 PG_FUNCTION_INFO_V1(ha_api_table_sizes);
 
@@ -24,6 +27,7 @@ typedef struct TableEntry
 	int64 index_bytes;
 	int32 indexes;
 	char kind;
+	bool is_partition;
 } TableEntry;
 
 typedef struct Tables
@@ -77,6 +81,7 @@ read_relations(Tables *tables, const HaSizes *sizes)
 		entry = add(tables, class->oid);
 		entry->oid = class->oid;
 		entry->kind = class->relkind;
+		entry->is_partition = class->relispartition;
 		entry->toast = class->reltoastrelid;
 		entry->bytes = ha_sizes_of(sizes, class->oid, class);
 		entry->index_bytes = 0;
@@ -108,9 +113,8 @@ add_indexes(const Tables *tables)
 	table_close(catalog, AccessShareLock);
 }
 
-/* haops_internal.table_sizes() */
-Datum
-ha_api_table_sizes(PG_FUNCTION_ARGS)
+static Tables
+read_tables(void)
 {
 	Tables tables = {.room = 4096};
 
@@ -118,6 +122,57 @@ ha_api_table_sizes(PG_FUNCTION_ARGS)
 	tables.entry = palloc(sizeof(TableEntry) * tables.room);
 	read_relations(&tables, ha_sizes_read());
 	add_indexes(&tables);
+	return tables;
+}
+
+static bool
+is_table(const TableEntry *entry)
+{
+	return (entry->kind == RELKIND_RELATION || entry->kind == RELKIND_MATVIEW) && entry->bytes >= 0;
+}
+
+static int
+largest_first(const ListCell *a, const ListCell *b)
+{
+	int64 first = ((const HaTableSize *) lfirst(a))->bytes;
+	int64 second = ((const HaTableSize *) lfirst(b))->bytes;
+
+	return (first < second) - (first > second);
+}
+
+List *
+ha_tables_by_size(void)
+{
+	HASHCTL control = {.keysize = sizeof(Oid), .entrysize = sizeof(HaTableSize), .hcxt = CurrentMemoryContext};
+	HTAB *roots = hash_create("pg_haops table sizes", 256, &control, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	Tables tables = read_tables();
+	List *sizes = NIL;
+
+	for (const TableEntry *table = tables.entry; table < tables.entry + tables.count; table++)
+	{
+		const TableEntry *toast = OidIsValid(table->toast) ? find(&tables, table->toast) : NULL;
+		List *above;
+		HaTableSize *size;
+		bool found;
+
+		if (!is_table(table))
+			continue;
+		above = table->is_partition ? get_partition_ancestors(table->oid) : NIL;
+		size = hash_search(roots, &(Oid){above != NIL ? llast_oid(above) : table->oid}, HASH_ENTER, &found);
+		size->bytes = (found ? size->bytes : 0) + table->bytes + table->index_bytes +
+			(toast != NULL ? Max(toast->bytes, 0) + toast->index_bytes : 0);
+		sizes = found ? sizes : lappend(sizes, size);
+	}
+	list_sort(sizes, largest_first);
+	return sizes;
+}
+
+/* haops_internal.table_sizes() */
+Datum
+ha_api_table_sizes(PG_FUNCTION_ARGS)
+{
+	Tables tables = read_tables();
+
 	InitMaterializedSRF(fcinfo, 0);
 	for (uint32 i = 0; i < tables.count; i++)
 	{
@@ -125,7 +180,7 @@ ha_api_table_sizes(PG_FUNCTION_ARGS)
 		const TableEntry *toast = OidIsValid(table->toast) ? find(&tables, table->toast) : NULL;
 		HaRow row = {0};
 
-		if ((table->kind != RELKIND_RELATION && table->kind != RELKIND_MATVIEW) || table->bytes < 0)
+		if (!is_table(table))
 			continue;
 		ha_row_add(&row, ObjectIdGetDatum(table->oid));
 		ha_row_add_int8(&row, table->bytes);

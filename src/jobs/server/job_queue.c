@@ -57,7 +57,7 @@ ha_job_queue_update(HaJobQueue *queue)
 	{
 		HaJobTarget *target;
 
-		if (database->oid == MyDatabaseId)
+		if (database->oid == MyDatabaseId && !queue->includes_own)
 			continue;
 		target = advance(queue, &next, database);
 		target = target != NULL ? target : new_target();

@@ -15,7 +15,9 @@ typedef enum HaJobClient
 {
 	HA_JOB_NAMES,
 	HA_JOB_RULES,
+	HA_JOB_PLANS,
 	HA_JOB_METRICS,
+	HA_JOB_SIZES,
 	HA_JOB_DUTIES,
 	HA_JOB_CLIENT_COUNT
 } HaJobClient;

@@ -24,7 +24,7 @@ typedef enum HaNotificationKind
 	HA_NOTIFICATION_KIND_COUNT
 } HaNotificationKind;
 
-#define HA_LABELS_MAX 12
+#define HA_LABELS_MAX 20
 #define HA_NOTIFICATION_ID_SIZE 32
 #define HA_NOTIFICATION_NAME_SIZE 64
 

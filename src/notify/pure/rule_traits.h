@@ -18,6 +18,7 @@ typedef enum HaRuleTrait
 	HA_RULE_NO_END_VALUE = 1 << 5,	/* the last value would read as new trouble */
 	HA_RULE_LEAVES_GAP = 1 << 6,	/* the WAL is still missing */
 	HA_RULE_ENDS_BY_RESET = 1 << 7, /* a counter was reset */
+	HA_RULE_HAS_BASELINE = 1 << 12, /* after a day, the trouble has become its baseline */
 
 	/* What a row stands for. If the row vanishes, that object is gone, not repaired. */
 	HA_RULE_ROW_IS_ARCHIVE = 1 << 8,

@@ -5,11 +5,18 @@
 
 #include "replication/server/lagring.h"
 
+#include "access/xlogrecovery.h"
 #include "common/clock.h"
 #include "replication/server/shmem.h"
+#include "replication/server/standby.h"
+#include "replication/walreceiver.h"
 #include "runtime/server/shmem.h"
 #include "runtime/server/workers.h"
+#include "utils/timestamp.h"
 
+#define LEADER_HEARD_US (5000 * HA_US_PER_MS)
+#define DEFAULT_TIMEOUT_MS 60000
+#define REPLY_MS 3000
 #define LEADER_SPACING_US (50 * HA_US_PER_MS) /* turns of the ha worker may come much faster */
 
 static void
@@ -69,4 +76,39 @@ ha_lagring_read(void)
 	if (ha_shmem != NULL)
 		(void) ha_box_read(&ha_replication_shmem->lag_box, ha_replication_shmem->lag, ring, sizeof(*ring));
 	return ring;
+}
+
+/* The receiver asks a silent sender for a reply after half of its timeout, so an idle stream is never quiet for longer. */
+static bool
+may_lack_wal(const HaStandby *standby, TimestampTz now)
+{
+	int quiet_ms = (wal_receiver_timeout > 0 ? wal_receiver_timeout : DEFAULT_TIMEOUT_MS) / 2 + REPLY_MS;
+
+	if (standby->receiver == HA_LAG_RECEIVER_NONE || standby->heard_at == 0)
+		return ha_preflight_member || PrimaryConnInfo[0] != '\0';
+	return standby->source_lsn > standby->flush_lsn || TimestampDifferenceExceeds(standby->heard_at, now, quiet_ms);
+}
+
+HaUs
+ha_lagring_own_lag_us(void)
+{
+	static HaStandby standby;
+	HaUs now_us = ha_clock_boot_us();
+	TimestampTz now = GetCurrentTimestamp();
+	HaLagRing *ring;
+	HaUs lag_us = -1;
+	bool exact;
+
+	if (!RecoveryInProgress())
+		return 0;
+	ha_standby_read(&standby);
+	ring = ha_lagring_read();
+	if (ha_lag_last(ring) != NULL && now_us - ha_lag_last(ring)->last_us < LEADER_HEARD_US)
+		lag_us = ha_lag_since(ring, standby.replay_lsn, now_us, &exact);
+	pfree(ring);
+	if (lag_us >= 0)
+		return lag_us;
+	if (standby.flush_lsn <= standby.replay_lsn && !may_lack_wal(&standby, now))
+		return 0;
+	return Max(now - (GetLatestXTime() != 0 ? GetLatestXTime() : PgStartTime), 0);
 }

@@ -21,4 +21,10 @@ extern void ha_lagring_take(void);
 /* Of any process: a copy, empty when nothing is known or the library was not preloaded. In the caller's memory. */
 extern HaLagRing *ha_lagring_read(void);
 
+/*
+ * The replay lag of this server; 0 on a primary. A standby that hears its leader uses the ring. Any other one counts
+ * from its last replayed commit while WAL awaits replay, or while its stream is stalled or lost.
+ */
+extern HaUs ha_lagring_own_lag_us(void);
+
 #endif

@@ -53,10 +53,8 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	GAUGE("pg_postmaster_start_time_seconds", "extract(epoch FROM pg_postmaster_start_time())",
 		  "Start time of the server."),
 	GAUGE("pg_replication_is_replica", "pg_is_in_recovery()::int", "1 on a standby."),
-	GAUGE("pg_replication_lag_seconds",
-		  "CASE WHEN NOT pg_is_in_recovery() OR pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn() THEN 0"
-		  " ELSE greatest(0, extract(epoch FROM now() - pg_last_xact_replay_timestamp())) END",
-		  "Age of the last replayed commit; 0 if no WAL awaits replay. Prefer haops_member_lag_seconds."),
+	GAUGE("pg_replication_lag_seconds", "$2",
+		  "Replay lag of this standby; it also grows while the stream is stalled or lost. 0 on a primary."),
 	OF("pg_stat_archiver", "archived_count", "WAL files that were archived."),
 	OF("pg_stat_archiver", "failed_count", "Failed attempts to archive a WAL file."),
 	UNTYPED("pg_stat_archiver_last_archive_age", "extract(epoch FROM now() - last_archived_time)",

@@ -13,6 +13,7 @@
 #include "common/string.h"
 #include "mb/pg_wchar.h"
 #include "pgtools/schema.h"
+#include "replication/server/lagring.h"
 #include "runtime/server/encoding.h"
 #include "runtime/server/monitor_query.h"
 #include "utils/lsyscache.h" /* get_database_name(), since 19 */
@@ -35,18 +36,19 @@ to_utf8(const char *cell)
 static void
 read_rows(const char *query, bool names_objects, int top, SPIPlanPtr *kept, HaSheet *sheet)
 {
-	Oid type = INT4OID;
-	Datum value = Int32GetDatum(top);
+	Oid type[] = {INT4OID, FLOAT8OID};
+	double lag_s = strstr(query, "$2") != NULL ? (double) ha_lagring_own_lag_us() / 1e6 : 0;
+	Datum value[] = {Int32GetDatum(top), Float8GetDatum(lag_s)};
 
 	SPI_connect();
 	if (*kept == NULL)
 	{
-		SPIPlanPtr plan = SPI_prepare_cursor(query, 1, &type, CURSOR_OPT_GENERIC_PLAN);
+		SPIPlanPtr plan = SPI_prepare_cursor(query, lengthof(type), type, CURSOR_OPT_GENERIC_PLAN);
 
 		SPI_keepplan(plan);
 		*kept = plan;
 	}
-	if (SPI_execute_plan(*kept, &value, NULL, false, ROWS_MAX) != SPI_OK_SELECT)
+	if (SPI_execute_plan(*kept, value, NULL, false, ROWS_MAX) != SPI_OK_SELECT)
 		elog(ERROR, "could not execute sample query \"%s\"", query);
 	ha_sheet_begin(sheet, SPI_tuptable->tupdesc->natts);
 	for (uint64 row = 0; row < SPI_processed; row++)

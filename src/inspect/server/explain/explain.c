@@ -55,6 +55,8 @@ PG_FUNCTION_INFO_V1(ha_api_explain);
 	" JOIN pg_database AS d ON d.datname = current_database() LEFT JOIN pg_roles AS a ON a.rolname = h.user" \
 	" WHERE h.queryid = $1 GROUP BY 1, 2"
 
+#define FROM_ROLE "SELECT oid '%u' AS userid, oid '%u' AS dbid, '' AS query, 0 AS blocks, 0 AS spilled"
+
 /* A role's own path for a database counts before its path for all, and both before the database's. */
 #define STATEMENTS \
 	"SELECT s.userid, s.dbid, a.rolname, d.datname, coalesce(p.path, '\"$user\", public'), s.query," \
@@ -148,9 +150,25 @@ ha_explain_read(int64 queryid, int *count)
 	return statements;
 }
 
-/* Why the statement is not even tried, or NULL. */
-static char *
-forbidden(const HaStatement *statement)
+HaStatement
+ha_explain_statement_of(Oid user, const char *text)
+{
+	MemoryContext context = CurrentMemoryContext;
+	HaStatement statement = {0};
+
+	SPI_connect();
+	if (SPI_execute(psprintf(STATEMENTS, psprintf(FROM_ROLE, user, MyDatabaseId), MyDatabaseId), true, 1) !=
+			SPI_OK_SELECT ||
+		SPI_processed == 0)
+		elog(ERROR, "could not read the settings of a role");
+	fill(&statement, SPI_tuptable->vals[0], SPI_tuptable->tupdesc, context);
+	SPI_finish();
+	statement.text = pstrdup(text);
+	return statement;
+}
+
+char *
+ha_explain_forbidden(const HaStatement *statement)
 {
 	if (statement->dbid != MyDatabaseId)
 		return statement->database == NULL ?
@@ -163,15 +181,6 @@ forbidden(const HaStatement *statement)
 	if (statement->text == NULL)
 		return "pg_stat_statements no longer has the text of the statement";
 	return NULL;
-}
-
-char *
-ha_explain_statement(const HaStatement *statement, void (*use)(HaPlans *plans, void *arg), void *arg, char **note)
-{
-	char *reason = forbidden(statement);
-
-	*note = "";
-	return reason != NULL ? reason : ha_explain_plan(statement, use, arg, note);
 }
 
 char *
@@ -259,8 +268,8 @@ ha_explain_children(Plan *plan)
 	return children;
 }
 
-static void
-print_plans(HaPlans *plans, void *arg)
+void
+ha_explain_print(HaPlans *plans, void *arg)
 {
 	StringInfo out = arg;
 	ListCell *cell;
@@ -299,11 +308,12 @@ ha_api_explain(PG_FUNCTION_ARGS)
 		HaStatement *statement = &statements[i];
 		StringInfoData plan;
 		HaRow row = {0};
-		char *note;
-		char *reason;
+		char *note = "";
+		char *reason = ha_explain_forbidden(statement);
 
 		initStringInfo(&plan);
-		reason = ha_explain_statement(statement, print_plans, &plan, &note);
+		if (reason == NULL)
+			reason = ha_explain_plan(statement, ha_explain_print, &plan, &note);
 		ha_row_add_text(&row, ha_explain_user(statement));
 		ha_row_add_text(&row, statement->database);
 		ha_row_add_text(&row, reason == NULL ? "planned" : "refused");

@@ -408,6 +408,31 @@ put_finding(FunctionCallInfo fcinfo, const HaStatement *statement, const HaFindi
 	ha_row_put(fcinfo, &row);
 }
 
+List *
+ha_explain_findings(const HaStatement *statement, char **reason)
+{
+	Findings findings = {NIL};
+	List *holding = NIL;
+	char *note;
+
+	*reason = ha_explain_plan(statement, collect, &findings, &note);
+	for (int i = 0; *reason == NULL && i < Min(list_length(findings.list), FINDINGS_MAX); i++)
+	{
+		HaFinding *finding = list_nth(findings.list, i);
+
+		if (finding->if_uneven && statement->blocks < finding->pages)
+			continue;
+		if (finding->hypothetical != NULL)
+		{
+			ha_explain_hypo(statement, finding);
+			ha_explain_index_doubt(statement, finding);
+		}
+		ha_explain_by_calls(statement, finding);
+		holding = lappend(holding, finding);
+	}
+	return holding;
+}
+
 /* haops.explain_findings(queryid bigint) */
 Datum
 ha_api_explain_findings(PG_FUNCTION_ARGS)
@@ -418,32 +443,16 @@ ha_api_explain_findings(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	for (int i = 0; i < count; i++)
 	{
-		Findings findings = {NIL};
 		HaFinding refused = {.finding = "not planned", .severity = "not checked"};
-		char *note;
-		char *reason = ha_explain_statement(&statements[i], collect, &findings, &note);
-		ListCell *cell;
+		List *findings = NIL;
 
-		if (reason != NULL)
-		{
-			refused.figure = reason;
+		refused.figure = ha_explain_forbidden(&statements[i]);
+		if (refused.figure == NULL)
+			findings = ha_explain_findings(&statements[i], &refused.figure);
+		if (refused.figure != NULL)
 			put_finding(fcinfo, &statements[i], &refused);
-			continue;
-		}
-		foreach (cell, findings.list)
-		{
-			if (foreach_current_index(cell) >= FINDINGS_MAX)
-				break;
-			if (((HaFinding *) lfirst(cell))->if_uneven && statements[i].blocks < ((HaFinding *) lfirst(cell))->pages)
-				continue;
-			if (((HaFinding *) lfirst(cell))->hypothetical != NULL)
-			{
-				ha_explain_hypo(&statements[i], lfirst(cell));
-				ha_explain_index_doubt(&statements[i], lfirst(cell));
-			}
-			ha_explain_by_calls(&statements[i], lfirst(cell));
-			put_finding(fcinfo, &statements[i], lfirst(cell));
-		}
+		for (int k = 0; k < list_length(findings); k++)
+			put_finding(fcinfo, &statements[i], list_nth(findings, k));
 	}
 	return (Datum) 0;
 }

@@ -39,6 +39,8 @@ static bool guarding = false;
 static bool analyzing = false;
 static bool start_allowed = false;
 static bool command_allowed = false;
+static int relations_allowed = 0;
+static int relations_opened = 0;
 
 static needs_fmgr_hook_type saved_needs_fmgr = NULL;
 static fmgr_hook_type saved_fmgr = NULL;
@@ -121,6 +123,11 @@ guard_table(HA_TABLE_HOOK_ARGS)
 		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("planning the statement could connect to another server, because it uses foreign table %s",
 					   ha_explain_name(root->simple_rte_array[rel->relid]->relid)));
+	relations_opened += 1 + list_length(rel->indexlist);
+	if (relations_allowed > 0 && relations_opened > relations_allowed)
+		ereport(ERROR, errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+				errmsg("a generic plan would lock more than %d tables and indexes; call haops.explain() to plan it",
+					   relations_allowed));
 	if (rel->statlist != NIL && !ha_explain_statistics_open(root->simple_rte_array[rel->relid]->relid))
 		rel->statlist = NIL;
 	if (saved_table != NULL)
@@ -168,7 +175,7 @@ ha_explain_guard_pass_command(PlannedStmt *command, const char *text)
 }
 
 void
-ha_explain_guard_begin(Oid who_asks)
+ha_explain_guard_begin(Oid who_asks, int relations_max)
 {
 	Assert(!guarding);
 	saved_needs_fmgr = needs_fmgr_hook;
@@ -187,6 +194,8 @@ ha_explain_guard_begin(Oid who_asks)
 	ProcessUtility_hook = guard_utility;
 	start_allowed = false;
 	command_allowed = false;
+	relations_allowed = relations_max;
+	relations_opened = 0;
 	analyzing = true;
 	ha_explain_statistics_begin(who_asks);
 	guarding = true;

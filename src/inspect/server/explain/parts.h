@@ -12,6 +12,7 @@
 
 #include "runtime/server/compat.h"
 
+#include "datatype/timestamp.h"
 #include "lib/stringinfo.h"
 #include "nodes/parsenodes.h"
 #include "nodes/plannodes.h"
@@ -31,6 +32,7 @@ typedef struct HaStatement
 	char *text;		   /* NULL: not to be had */
 	double blocks;	   /* that a call has read, on average; 0: not known */
 	bool spilled;	   /* it has written temporary files */
+	int relations_max; /* Planning stops after so many tables and indexes; 0 = there is no limit. */
 } HaStatement;
 
 /* The plans of a statement, while its transaction lasts; more than one where rules made more of it. */
@@ -49,9 +51,14 @@ typedef struct HaPlans
 /* All that ran the statement, of this database first. An error when there is none. Needs no SPI connection. */
 extern HaStatement *ha_explain_read(int64 queryid, int *count);
 
-/* As ha_explain_plan(), but refuses what may not be planned at all. */
-extern char *
-ha_explain_statement(const HaStatement *statement, void (*use)(HaPlans *plans, void *arg), void *arg, char **note);
+/* The statement with this text that the role has run in this database. */
+extern HaStatement ha_explain_statement_of(Oid user, const char *text);
+
+/* Appends the text of the plans to `arg`, a StringInfo. */
+extern void ha_explain_print(HaPlans *plans, void *arg);
+
+/* Why the caller may not have the statement planned, or NULL. */
+extern char *ha_explain_forbidden(const HaStatement *statement);
 
 /* The role's name, or its number when it was dropped. */
 extern char *ha_explain_user(const HaStatement *statement);
@@ -67,6 +74,20 @@ extern List *ha_explain_children(Plan *plan);
  */
 extern char *
 ha_explain_plan(const HaStatement *statement, void (*use)(HaPlans *plans, void *arg), void *arg, char **note);
+
+/* True if the last planning failed because of a lock or the time limit, so that a later one may succeed. */
+extern bool ha_explain_timed_out;
+
+/* ---- shape.c ---- */
+
+typedef struct HaPlanShape
+{
+	uint64 hash;			 /* never 0 */
+	char *steps;			 /* in HaPlans.result: a line for each different scan, then for each join and sort */
+	TimestampTz analyzed_at; /* the last ANALYZE of any scanned table; 0 = unknown */
+} HaPlanShape;
+
+extern HaPlanShape ha_explain_shape(const HaPlans *plans);
 
 /* ---- text.c ---- */
 
@@ -85,7 +106,7 @@ extern RawStmt *ha_explain_parse(const char *text);
 /* ---- guard.c ---- */
 
 /* Opens and shuts; between them, code that is not built-in raises an error instead of running. */
-extern void ha_explain_guard_begin(Oid who_asks);
+extern void ha_explain_guard_begin(Oid who_asks, int relations_max);
 extern void ha_explain_guard_end(void);
 
 /* From here on the planner may call functions: until then those that are built-in raise an error, too. */
@@ -116,6 +137,9 @@ typedef struct HaFinding
 	bool if_uneven;		/* it holds only if the rows are spread unevenly: shown when the calls have read `pages` */
 	bool spills;		/* the plan expects temporary files */
 } HaFinding;
+
+/* A list of the HaFinding that hold. If the statement has no plan, *reason says why; otherwise it is NULL. */
+extern List *ha_explain_findings(const HaStatement *statement, char **reason);
 
 /*
  * An index by which the filter of a sequential scan would find its rows, as far as own arithmetic tells; NULL when

@@ -55,6 +55,8 @@ typedef struct Attempt
 	const char *text; /* of the statement */
 } Attempt;
 
+bool ha_explain_timed_out = false;
+
 /* ---- Settings ---- */
 
 static void
@@ -274,7 +276,7 @@ attempt_once(HaPlans *plans, Attempt *attempt, void (*before)(void *arg), void (
 		ha_limit_begin(HA_EXPLAIN_LIMIT_MS);
 		if (before != NULL)
 			before(arg);
-		ha_explain_guard_begin(user);
+		ha_explain_guard_begin(user, plans->statement->relations_max);
 		plans->text = ha_explain_text(attempt->regrouped ? ha_explain_text_regrouped(plans->statement->text) :
 														   plans->statement->text);
 		queries = analyze(plans, attempt);
@@ -435,6 +437,8 @@ ha_explain_plan_after(const HaStatement *statement, void (*before)(void *arg), v
 		if (attempt.last || !guess_types(&attempt, error))
 			break;
 	}
+	ha_explain_timed_out = error != NULL &&
+		(error->sqlerrcode == ERRCODE_QUERY_CANCELED || error->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE);
 	note_integers(&attempt);
 	MemoryContextSwitchTo(result);
 	*note = pstrdup(attempt.note.data);

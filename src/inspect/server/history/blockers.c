@@ -42,6 +42,7 @@ typedef struct Blocker
 	int samples;	   /* with a waiter; a blocker that was seen once is not recorded */
 	int peak;
 	bool released;
+	bool holds_up_replay; /* The rule on lag reports such a blocker, so the rule on locks does not get it. */
 	List *groups;
 	const WaiterGroup *latest;
 } Blocker;
@@ -246,6 +247,17 @@ find_group(Blocker *blocker, const HaLockWait *cause, const PgBackendStatus *wai
 	return llast(blocker->groups);
 }
 
+/* The alert on lag refers to the statement by an id. */
+static void
+note_replay_blocker(Blocker *blocker, WaiterGroup *group)
+{
+	const char *query = blocker->row.label[HA_LOCK_QUERY];
+
+	blocker->holds_up_replay = true;
+	group->row.value[HA_LOCK_TEXT_ID] = (int64) ((uint64) ha_inbox_text_id(query) >> 1);
+	ha_recorder_reported_text(group->row.value[HA_LOCK_TEXT_ID], query, true);
+}
+
 static void
 count_wait(const Sample *sample, const HaLockWait *wait)
 {
@@ -261,6 +273,8 @@ count_wait(const Sample *sample, const HaLockWait *wait)
 		return;
 	blocker->latest = group = find_group(blocker, cause, waiter);
 	blocker->lock = *cause;
+	if (waiter->st_backendType == B_STARTUP)
+		note_replay_blocker(blocker, group);
 	if (blocker->summary.last_ms != sample->now_ms)
 	{
 		blocker->samples++;
@@ -341,7 +355,7 @@ ha_blockers_sample(const HaBackends *backends, int64 now_ms, int seconds)
 		if (blocker->samples > 1)
 			name_tables(blocker, now_ms);
 		/* The first alert should have the table's name. */
-		if (blocker->samples > 1 && !blocker->released &&
+		if (blocker->samples > 1 && !blocker->released && !blocker->holds_up_replay &&
 			(!OidIsValid(blocker->latest->relation) || blocker->samples > 5))
 			current.blocking[current.count++] = blocker->summary;
 		else if (blocker->samples <= 1 && blocker->released)

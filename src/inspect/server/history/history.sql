@@ -9,6 +9,33 @@ LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
 AS 'MODULE_PATHNAME', 'ha_api_history';
 COMMENT ON FUNCTION haops_internal.history IS 'sums of the activity history, as far as the caller may see them';
 
+CREATE FUNCTION haops_internal.history_of(kind text, "from" timestamptz, "to" timestamptz, sum_over integer DEFAULT 0,
+	step_ms bigint DEFAULT 0, ids bigint[] DEFAULT '{}',
+	OUT id bigint, OUT label text[], OUT value bigint[], OUT query text, OUT since timestamptz, OUT until timestamptz)
+RETURNS SETOF record
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED ROWS 100
+AS 'MODULE_PATHNAME', 'ha_api_history_of';
+COMMENT ON FUNCTION haops_internal.history_of IS
+'as haops_internal.history(), for some ids ({}: all), and without the cost of reading texts';
+
+CREATE FUNCTION haops_internal.history_texts("from" timestamptz, "to" timestamptz, ids bigint[],
+	OUT id bigint, OUT query text)
+RETURNS SETOF record
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED ROWS 100
+AS 'MODULE_PATHNAME', 'ha_api_history_texts';
+COMMENT ON FUNCTION haops_internal.history_texts IS 'the recorded texts of statements, if the caller may see them';
+
+CREATE FUNCTION haops_internal.abridge(statement text, most integer) RETURNS text
+LANGUAGE C STABLE STRICT PARALLEL SAFE
+AS 'MODULE_PATHNAME', 'ha_api_abridge';
+COMMENT ON FUNCTION haops_internal.abridge IS 'a statement on one line of so many bytes, with its tables and conditions';
+
+CREATE FUNCTION haops_internal.with_statements(words text, at timestamptz) RETURNS text
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_with_statements';
+COMMENT ON FUNCTION haops_internal.with_statements IS
+'replaces each "queryid=N" by that statement, if it was recorded within a day of that time and the caller may see it';
+
 CREATE FUNCTION haops_internal.history_member() RETURNS text
 LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
 AS 'MODULE_PATHNAME', 'ha_api_history_member';
@@ -60,6 +87,11 @@ AS $$
 	WHERE s.counted < s.until
 	UNION ALL
 	SELECT member, reset, counted, 'statements before a reset' FROM stored WHERE reset < counted
+	UNION ALL
+	SELECT member, lower(g), upper(g), 'details of errors' FROM (
+		SELECT label[1], range_agg(tstzrange(to_timestamp(id / 1000.0), to_timestamp(greatest(id, value[3]) / 1000.0), '[]'))
+		FROM haops_internal.history_of('errors', $1, $2, 4 | 8 | 16 | 128 | 256, 1, '{0}') WHERE label[6] IS NULL
+		GROUP BY 1) AS e (member, periods), unnest(periods) g
 	ORDER BY 2, 1
 $$;
 COMMENT ON FUNCTION haops.history_gaps IS 'lists the parts of a period for which a server''s history is incomplete';
@@ -99,6 +131,7 @@ $$;
 COMMENT ON FUNCTION haops.session_history IS
 'shows the load of a period, as average active sessions, by wait event, statement, user, application and database';
 
-GRANT EXECUTE ON FUNCTION haops_internal.history, haops_internal.history_member, haops_internal.commit_history,
-	haops.history_gaps, haops.session_history TO pg_monitor, haops_operator;
+GRANT EXECUTE ON FUNCTION haops_internal.history, haops_internal.history_of, haops_internal.history_texts,
+	haops_internal.abridge, haops_internal.history_member, haops_internal.commit_history, haops.history_gaps,
+	haops.session_history TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.history_export TO pg_monitor;

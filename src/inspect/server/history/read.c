@@ -22,6 +22,8 @@
 #define STALE_US (60000 * HA_US_PER_MS)
 
 PG_FUNCTION_INFO_V1(ha_api_history);
+PG_FUNCTION_INFO_V1(ha_api_history_of);
+PG_FUNCTION_INFO_V1(ha_api_history_texts);
 PG_FUNCTION_INFO_V1(ha_api_history_member);
 PG_FUNCTION_INFO_V1(ha_api_blockings);
 PG_FUNCTION_INFO_V1(ha_api_standby_samples);
@@ -85,7 +87,7 @@ add_time(HaRow *row, int64 ms)
 }
 
 static HaActivityQuery
-query_of(FunctionCallInfo fcinfo)
+query_of(FunctionCallInfo fcinfo, bool this_database)
 {
 	HaActivityQuery query = {.kind = ha_activity_kind(TextDatumGetCString(PG_GETARG_DATUM(0))),
 							 .from_ms = ha_unix_ms(PG_GETARG_TIMESTAMPTZ(1)),
@@ -101,13 +103,48 @@ query_of(FunctionCallInfo fcinfo)
 		ereport(ERROR, errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("the period must end after it begins"),
 				errdetail("It begins at %s and ends at %s.", pstrdup(timestamptz_to_str(PG_GETARG_TIMESTAMPTZ(1))),
 						  pstrdup(timestamptz_to_str(PG_GETARG_TIMESTAMPTZ(2)))));
-	if (restricted || PG_GETARG_BOOL(5))
+	if (restricted || this_database)
 		query.database_oid = psprintf("%u", MyDatabaseId);
 	/* As in pg_stat_activity. */
 	if (restricted && query.kind == HA_ACTIVITY_LOCKS)
 		query.ignore_labels |= 1 << HA_LOCK_CLIENT | 1 << HA_LOCK_STATE | 1 << HA_LOCK_QUERY |
 			1 << HA_LOCK_WAITER_QUERY;
+	if (restricted && query.kind == HA_ACTIVITY_PLANS)
+		query.ignore_labels |= 1 << HA_PLAN_TEXT | 1 << HA_PLAN_STEPS | 1 << HA_PLAN_ADVICE | 1 << HA_PLAN_NOTE;
 	return query;
+}
+
+static int
+compare_ids(const void *a, const void *b)
+{
+	return (*(const int64 *) a > *(const int64 *) b) - (*(const int64 *) a < *(const int64 *) b);
+}
+
+static void
+set_ids(HaActivityQuery *query, ArrayType *array)
+{
+	Datum *element;
+	bool *null;
+	int count;
+	int64_t *ids;
+
+	deconstruct_array(array, INT8OID, sizeof(int64), FLOAT8PASSBYVAL, TYPALIGN_DOUBLE, &element, &null, &count);
+	query->ids = ids = palloc(sizeof(int64_t) * count);
+	for (int i = 0; i < count; i++)
+	{
+		if (!null[i])
+			ids[query->id_count++] = DatumGetInt64(element[i]);
+	}
+	qsort(ids, query->id_count, sizeof(int64_t), compare_ids);
+}
+
+static const HaActivityTable *
+read_texts(HaActivityQuery period)
+{
+	HaFault fault;
+
+	period.directory = HA_ACTIVITY_DIRECTORY;
+	return adopt(ha_activity_texts(&period, &fault), &fault);
 }
 
 static void
@@ -136,18 +173,15 @@ put_row(FunctionCallInfo fcinfo, const HaActivityResult *result, uint32 index, c
 	ha_row_put(fcinfo, &row);
 }
 
-/* haops_internal.history() */
-Datum
-ha_api_history(PG_FUNCTION_ARGS)
+static void
+put_rows(FunctionCallInfo fcinfo, HaActivityQuery query, bool with_texts)
 {
-	HaActivityQuery query = query_of(fcinfo);
 	MemoryContext of_call = AllocSetContextCreate(CurrentMemoryContext, "pg_haops history", ALLOCSET_SMALL_SIZES);
 	MemoryContext of_row = AllocSetContextCreate(of_call, "pg_haops row", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(of_call);
 	HaActivityResult result = run(query);
 	uint32 count = ha_activity_table_count(result.table);
 	const HaActivityTable *texts = NULL;
-	HaFault fault;
 
 	InitMaterializedSRF(fcinfo, 0);
 	if (MyBackendType == B_BACKEND && query.kind != HA_ACTIVITY_LOAD &&
@@ -156,9 +190,8 @@ ha_api_history(PG_FUNCTION_ARGS)
 				errmsg("%s is not in shared_preload_libraries: no samples are taken",
 					   ha_shmem == NULL ? "pg_haops" : "pg_stat_statements"),
 				errhint("Add the library to shared_preload_libraries, and restart the server."));
-	if ((query.kind == HA_ACTIVITY_SESSIONS || query.kind == HA_ACTIVITY_STATEMENTS) && !query.ignore_id && count > 0 &&
-		sees_all())
-		texts = adopt(ha_activity_texts(HA_ACTIVITY_DIRECTORY, &result, &fault), &fault);
+	if (with_texts && ha_activity_layout[query.kind].has_texts && !query.ignore_id && count > 0 && sees_all())
+		texts = read_texts((HaActivityQuery){.from_ms = result.since_ms, .to_ms = result.until_ms});
 	MemoryContextSwitchTo(of_row);
 	for (uint32 i = 0; i < count; i++)
 	{
@@ -168,6 +201,52 @@ ha_api_history(PG_FUNCTION_ARGS)
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(of_call);
+}
+
+/* haops_internal.history() */
+Datum
+ha_api_history(PG_FUNCTION_ARGS)
+{
+	put_rows(fcinfo, query_of(fcinfo, PG_GETARG_BOOL(5)), true);
+	return (Datum) 0;
+}
+
+/* haops_internal.history_of() */
+Datum
+ha_api_history_of(PG_FUNCTION_ARGS)
+{
+	HaActivityQuery query = query_of(fcinfo, false);
+
+	set_ids(&query, PG_GETARG_ARRAYTYPE_P(5));
+	if (query.id_count == 0)
+		query.ids = NULL;
+	put_rows(fcinfo, query, false);
+	return (Datum) 0;
+}
+
+/* haops_internal.history_texts() */
+Datum
+ha_api_history_texts(PG_FUNCTION_ARGS)
+{
+	HaActivityQuery period = {.from_ms = ha_unix_ms(PG_GETARG_TIMESTAMPTZ(0)),
+							  .to_ms = ha_unix_ms(PG_GETARG_TIMESTAMPTZ(1))};
+	const HaActivityTable *texts;
+
+	InitMaterializedSRF(fcinfo, 0);
+	set_ids(&period, PG_GETARG_ARRAYTYPE_P(2));
+	if (period.id_count == 0 || !sees_all())
+		return (Datum) 0;
+	texts = read_texts(period);
+	for (const int64_t *id = period.ids; id < period.ids + period.id_count; id++)
+	{
+		HaRow row = {0};
+
+		if (*id == 0 || (id > period.ids && id[-1] == *id) || ha_activity_text(texts, *id) == NULL)
+			continue;
+		ha_row_add_int8(&row, *id);
+		add_utf8(&row, ha_activity_text(texts, *id));
+		ha_row_put(fcinfo, &row);
+	}
 	return (Datum) 0;
 }
 

@@ -10,8 +10,12 @@
 #include "activity/server/replicate.h"
 #include "common/clock.h"
 #include "inspect/server/history/blockers.h"
+#include "inspect/server/history/connections.h"
 #include "inspect/server/history/counters.h"
+#include "inspect/server/history/plans.h"
+#include "inspect/server/history/inbox_rows.h"
 #include "inspect/server/history/shmem.h"
+#include "inspect/server/history/table_sizes.h"
 #include "inspect/server/history/writer.h"
 #include "inspect/server/monitor/guc_samples.h"
 #include "runtime/server/guc_monitor.h"
@@ -35,7 +39,10 @@ flush_sessions(bool all)
 	interval_ms = sampled_ms;
 	if (from_ms == 0 || from_ms >= sampled_ms)
 		return;
+	ha_inbox_rows_record();
 	ha_recorder_flush(HA_ACTIVITY_SESSIONS, from_ms, sampled_ms);
+	ha_recorder_flush(HA_ACTIVITY_ERRORS, from_ms, sampled_ms);
+	ha_recorder_flush(HA_ACTIVITY_DDL, from_ms, sampled_ms);
 	ha_blockers_flush(sampled_ms, all);
 	ha_recorder_flush(HA_ACTIVITY_LOAD, from_ms, sampled_ms);
 }
@@ -63,6 +70,25 @@ sample_sessions(int64 now_ms)
 	sampled_ms = now_ms;
 	backends = ha_recorder_sessions(now_ms, seconds);
 	ha_blockers_sample(&backends, now_ms, seconds);
+	ha_connections_sample(&backends, seconds);
+	ha_inbox_rows_collect(now_ms);
+}
+
+/* The counts of connections have the interval of the databases' counters, or a minute if those are not sampled. */
+static void
+flush_connections(int64 now_ms)
+{
+	static int64 from_ms = 0;
+	int64 every_ms = ha_guc_duty_s[HA_DUTY_HEALTH] > 0 ? ha_guc_duty_s[HA_DUTY_HEALTH] * INT64CONST(1000) : HA_MINUTE_MS;
+
+	if (from_ms == 0 || from_ms > now_ms || now_ms - from_ms > every_ms + LATE_MS)
+		from_ms = now_ms - 1000;
+	if (now_ms / every_ms == from_ms / every_ms)
+		return;
+	ha_monitor_begin();
+	ha_connections_record();
+	ha_recorder_flush(HA_ACTIVITY_CONNECTIONS, from_ms, now_ms);
+	from_ms = now_ms;
 }
 
 static void
@@ -118,6 +144,9 @@ ha_recorder_turn(void)
 		sample_sessions(now_ms);
 		sample_counters(HA_DUTY_HEALTH, HA_ACTIVITY_DATABASES, ha_recorder_databases, now_ms);
 		sample_counters(HA_DUTY_STATEMENTS, HA_ACTIVITY_STATEMENTS, ha_recorder_statements, now_ms);
+		flush_connections(now_ms);
+		ha_plans_poll(now_ms);
+		ha_table_sizes_poll(now_ms);
 		finish_interval(now_ms);
 		ha_recorder_replicate(now_ms);
 	}

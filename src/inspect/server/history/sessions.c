@@ -8,6 +8,7 @@
 #include "common/hashfn.h"
 #include "inspect/server/history/writer.h"
 #include "postmaster/bgworker.h"
+#include "replication/server/lagring.h"
 #include "runtime/server/monitor_transaction.h"
 
 #define WAIT_CLASS(event) ((event) &0xFF000000)
@@ -46,10 +47,16 @@ ha_backend_application(const PgBackendStatus *status)
 
 /* An ordinary role cannot hide behind our name. */
 bool
+ha_session_is_ours(const char *application, Oid user)
+{
+	return strncmp(application, "pg_haops", strlen("pg_haops")) == 0 &&
+		(!OidIsValid(user) || superuser_arg(user) || has_rolreplication(user));
+}
+
+bool
 ha_backend_is_ours(const PgBackendStatus *status)
 {
-	return strncmp(ha_backend_application(status), "pg_haops", strlen("pg_haops")) == 0 &&
-		(!OidIsValid(status->st_userid) || superuser_arg(status->st_userid) || has_rolreplication(status->st_userid));
+	return ha_session_is_ours(ha_backend_application(status), status->st_userid);
 }
 
 static bool
@@ -160,6 +167,7 @@ ha_recorder_sessions(int64 now_ms, int seconds)
 	load.value[HA_LOAD_SAMPLES] = seconds;
 	load.value[HA_LOAD_PRIMARY] = RecoveryInProgress() ? 0 : seconds;
 	load.value[HA_LOAD_UNTIL_MS] = now_ms;
+	load.value[HA_LOAD_LAG_MS] = ha_lagring_own_lag_us() / HA_US_PER_MS;
 	ha_recorder_row(HA_ACTIVITY_LOAD, &load);
 	return backends;
 }

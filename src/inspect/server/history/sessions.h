@@ -30,5 +30,6 @@ extern const char *ha_backend_application(const PgBackendStatus *status);
 
 /* Is it a worker of pg_haops, or a session of its program or of another member? */
 extern bool ha_backend_is_ours(const PgBackendStatus *status);
+extern bool ha_session_is_ours(const char *application, Oid user);
 
 #endif

@@ -12,6 +12,7 @@
 #include "executor/executor.h"
 #include "funcapi.h"
 #include "inspect/server/history/counters.h"
+#include "inspect/server/history/plans.h"
 #include "inspect/server/history/writer.h"
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
@@ -199,6 +200,8 @@ record_increase(const Key *key, const Datum *column, Sample *sample)
 	row.label[HA_LABEL_USER] = ha_recorder_user(key->user, key->database);
 	row.label[HA_STATEMENT_TOPLEVEL] = key->toplevel ? "t" : "f";
 	ha_recorder_row(HA_ACTIVITY_STATEMENTS, &row);
+	if (key->toplevel)
+		ha_plans_note_calls(&(HaPlanKey){key->id, key->user, key->database}, row.value);
 	sample->lacks_text |= ha_recorder_wants_text(key->id, HA_TEXT_FROM_STATEMENTS, now.costly);
 }
 
@@ -206,13 +209,20 @@ static void
 record_text(const Key *key, const Datum *column, Sample *sample)
 {
 	const Counters *last = hash_search(counters, key, HASH_FIND, NULL);
+	const HaPlanKey plan = {key->id, key->user, key->database};
+	bool for_history = last != NULL && last->called &&
+		ha_recorder_wants_text(key->id, HA_TEXT_FROM_STATEMENTS, last->costly);
+	bool for_plan = ha_plans_wants_text(&plan);
 	char *query;
 
-	if (last == NULL || !last->called || !ha_recorder_wants_text(key->id, HA_TEXT_FROM_STATEMENTS, last->costly))
+	if (!for_history && !for_plan)
 		return;
 	query = TextDatumGetCString(column[QUERY]);
-	ha_recorder_text(key->id, HA_TEXT_FROM_STATEMENTS,
-					 ha_recorder_query(query, key->database, HA_TEXT_FROM_STATEMENTS));
+	if (for_history)
+		ha_recorder_text(key->id, HA_TEXT_FROM_STATEMENTS,
+						 ha_recorder_query(query, key->database, HA_TEXT_FROM_STATEMENTS));
+	if (for_plan)
+		ha_plans_set_text(&plan, query);
 	pfree(query);
 }
 
@@ -270,6 +280,7 @@ ha_recorder_statements(int64 elapsed_ms)
 		if (entry->sample != sample_number)
 			(void) hash_search(counters, &entry->key, HASH_REMOVE, NULL);
 	}
+	sample.lacks_text |= ha_plans_choose();
 	if (sample.lacks_text && are_texts_affordable())
 		each_entry(true, record_text, &sample);
 }

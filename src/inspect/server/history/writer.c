@@ -29,6 +29,7 @@ static HaActivityTable *pending[HA_ACTIVITY_KINDS];
 
 static HTAB *known_texts;
 static int64 text_bytes;
+static int64 reported_bytes; /* the part of them that errors and DDL have taken */
 
 static StringInfoData unlogged; /* blocks that are not in WAL yet */
 static bool urgent;
@@ -81,7 +82,7 @@ ha_recorder_begin_day(int64 now_ms)
 	known_texts = hash_create("pg_haops recorded texts", 256, &control, HASH_ELEM | HASH_BLOBS);
 	hash_destroy(old);
 	day = (now_ms - 1) / HA_DAY_MS;
-	text_bytes = 0;
+	text_bytes = reported_bytes = 0;
 }
 
 bool
@@ -99,6 +100,17 @@ ha_recorder_text(int64 id, HaTextSource source, const char *query)
 	ha_recorder_row(HA_ACTIVITY_TEXTS, &(HaActivityRow){.id = id, .label = {query}, .value = {source}});
 	((KnownText *) hash_search(known_texts, &id, HASH_ENTER, NULL))->source = source;
 	text_bytes += (int64) strlen(query) + TEXT_OVERHEAD_BYTES;
+}
+
+void
+ha_recorder_reported_text(int64 id, const char *query, bool is_urgent)
+{
+	int64 room = (int64) ha_guc_history_size_mb * 1024 * 1024 / TEXT_SHARE / (is_urgent ? 2 : 4);
+
+	if (reported_bytes >= room || !ha_recorder_wants_text(id, HA_TEXT_FROM_SESSION, true))
+		return;
+	ha_recorder_text(id, HA_TEXT_FROM_SESSION, query);
+	reported_bytes += (int64) strlen(query) + TEXT_OVERHEAD_BYTES;
 }
 
 static void

@@ -36,6 +36,9 @@ extern void ha_recorder_begin_day(int64 now_ms);
 extern bool ha_recorder_wants_text(int64 id, HaTextSource source, bool costly);
 extern void ha_recorder_text(int64 id, HaTextSource source, const char *query);
 
+/* Records the text of an error or of DDL if it is wanted. A flood of them gets only a part of that share. */
+extern void ha_recorder_reported_text(int64 id, const char *query, bool is_urgent);
+
 /* Stores the rows so far as one block, after their texts. Needs no transaction. */
 extern void ha_recorder_flush(HaActivityKind kind, int64 from_ms, int64 to_ms);
 

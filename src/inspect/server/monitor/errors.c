@@ -7,6 +7,7 @@
 
 #include "common/clock.h"
 #include "fmgr.h"
+#include "inspect/server/history/error_hook.h"
 #include "utils/guc.h"
 
 #define PERIOD_US (600000 * HA_US_PER_MS)
@@ -29,6 +30,8 @@ count_error(ErrorData *error)
 			(void) pg_atomic_compare_exchange_u64(count, &old, period << 32);
 		pg_atomic_fetch_add_u64(count, 1);
 	}
+	if (error->elevel == ERROR || error->elevel == FATAL)
+		ha_error_hook_report(error);
 	if (prev_emit_log != NULL)
 		prev_emit_log(error);
 }

@@ -1,5 +1,5 @@
 /*
- * errors.h: counts the errors of clients in each database.
+ * errors.h: counts the errors of clients in each database, and passes them on to the history.
  *
  * PostgreSQL counts a failed transaction and a pool's ROLLBACK after a read alike. The rule "rollbacks" needs only an
  * upper bound of the former, so databases may share a counter.

@@ -1,0 +1,101 @@
+/*
+ * error_hook.c: see error_hook.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "inspect/server/history/error_hook.h"
+
+#include "access/xact.h"
+#include "activity/pure/redact.h"
+#include "inspect/server/history/inbox.h"
+#include "tcop/tcopprot.h"
+
+/* PostgreSQL's messages of these classes name objects and limits. Values are in their details, which are not kept. */
+static bool
+has_only_names(int sqlerrcode)
+{
+	switch (ERRCODE_TO_CATEGORY(sqlerrcode))
+	{
+		case ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION:
+		case ERRCODE_INVALID_TRANSACTION_STATE:
+		case ERRCODE_TRANSACTION_ROLLBACK:
+		case ERRCODE_INSUFFICIENT_RESOURCES:
+		case ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE:
+		case ERRCODE_OPERATOR_INTERVENTION:
+			return true;
+		default:
+			return sqlerrcode == ERRCODE_UNDEFINED_TABLE || sqlerrcode == ERRCODE_UNDEFINED_COLUMN ||
+				sqlerrcode == ERRCODE_UNDEFINED_FUNCTION || sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE ||
+				sqlerrcode == ERRCODE_SEQUENCE_GENERATOR_LIMIT_EXCEEDED;
+	}
+}
+
+/* RAISE and foreign servers pass their whole text as one argument, so nothing of it is known to be free of values. */
+static void
+describe_message(const ErrorData *error, HaInboxEntry *report)
+{
+	if (error->message_id == NULL || error->message == NULL || strchr(error->message_id, ' ') == NULL)
+		return;
+	if (has_only_names(error->sqlerrcode))
+		strlcpy(report->message, error->message, sizeof(report->message));
+	else
+		ha_redact_format(error->message_id, report->message, sizeof(report->message));
+}
+
+static bool
+waits_for_lock(long pid)
+{
+	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
+	{
+		if (ProcGlobal->allProcs[i].pid == pid && ProcGlobal->allProcs[i].waitLock != NULL)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * The detail of a deadlock has the IDs of its processes, in any language. The others are still waiting, because the
+ * victim's transaction is aborted after the report.
+ */
+static void
+describe_deadlock(const char *detail, HaInboxEntry *report)
+{
+	while (*(detail += strcspn(detail, "0123456789")) != '\0')
+	{
+		char *end;
+		long number = strtol(detail, &end, 10);
+
+		if (number != 0 && number != MyProcPid && waits_for_lock(number))
+		{
+			ha_redact(pgstat_get_backend_current_activity((int) number, false), false, report->other_text,
+					  sizeof(report->other_text));
+			report->other_id = ha_inbox_text_id(report->other_text);
+			return;
+		}
+		detail = end;
+	}
+}
+
+/* An error at a commit, or in an idle transaction, belongs to the last statement. */
+static const char *
+failed_statement(void)
+{
+	if (debug_query_string != NULL)
+		return debug_query_string;
+	return MyBEEntry != NULL && IsTransactionOrTransactionBlock() ? MyBEEntry->st_activity_raw : NULL;
+}
+
+void
+ha_error_hook_report(const ErrorData *error)
+{
+	static HaInboxEntry report; /* The error may be that the stack is full. */
+
+	if (!ha_inbox_is_open())
+		return;
+	ha_inbox_describe(&report, HA_ACTIVITY_ERRORS, failed_statement());
+	report.sqlerrcode = error->sqlerrcode;
+	describe_message(error, &report);
+	if (error->sqlerrcode == ERRCODE_T_R_DEADLOCK_DETECTED && error->detail_log != NULL && error->detail != NULL)
+		describe_deadlock(error->detail, &report);
+	ha_inbox_put(&report);
+}
