@@ -103,7 +103,9 @@ ha_activity_texts(const HaActivityQuery *period, HaFault *fault)
 	const HaActivityQuery query = {.directory = period->directory,
 								   .kind = HA_ACTIVITY_TEXTS,
 								   .from_ms = period->from_ms - period->from_ms % HA_DAY_MS,
-								   .to_ms = period->to_ms - period->to_ms % HA_DAY_MS + HA_DAY_MS, .ids = period->ids, .id_count = period->id_count};
+								   .to_ms = period->to_ms - period->to_ms % HA_DAY_MS + HA_DAY_MS,
+								   .ids = period->ids,
+								   .id_count = period->id_count};
 	HaActivityResult texts;
 
 	if (ha_activity_query(&query, &texts, fault))

@@ -1,9 +1,11 @@
 /*
- * fuzz_redact.c: any bytes as the text of a statement. No quote of a string is left, and nothing grows.
+ * fuzz_redact.c: any bytes as the text of a statement, a plan or a message. No quote of a string is left, and nothing
+ * grows.
  */
 #include <stdlib.h>
 #include <string.h>
 
+#include "activity/pure/abridge.h"
 #include "activity/pure/redact.h"
 
 int
@@ -15,6 +17,15 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	ha_redact(sql, true, result, sizeof(result));
 	ha_redact(sql, false, result, sizeof(result));
 	if (strlen(result) > size || result[strcspn(result, "'\"")] == '\'')
+		abort();
+	ha_redact_format(sql, result, sizeof(result));
+	ha_redact_plan(sql);
+	if (strlen(sql) > size || sql[strcspn(sql, "'\"")] == '\'')
+		abort();
+	free(sql);
+	sql = strndup((const char *) data, size);
+	ha_abridge(sql, 40);
+	if (strlen(sql) > 40)
 		abort();
 	free(sql);
 	return 0;

@@ -40,9 +40,9 @@ flatten(char *sql)
 static bool
 begins_clause(const char *at, size_t length)
 {
-	static const char *const keyword[] = {"from",	"where", "group", "having",	   "order", "limit",  "offset",
-										  "for",	"on",	 "union", "returning", "join",	"select", "insert",
-										  "update", "delete"};
+	static const char *const keyword[] = {"from",	"where",  "group",	"having", "order",	   "limit",
+										  "offset", "for",	  "on",		"union",  "returning", "join",
+										  "select", "insert", "update", "delete"};
 
 	for (size_t i = 0; i < sizeof(keyword) / sizeof(keyword[0]); i++)
 	{
@@ -58,7 +58,9 @@ list_end(const char *at)
 {
 	for (int depth = 0; *at != '\0'; at += token_length(at))
 	{
-		if (depth == 0 && (*at == ')' || *at == ']' || *at == ';' || (*at == ' ' && at[1] != '\0' && begins_clause(at + 1, token_length(at + 1)))))
+		if (depth == 0 &&
+			(*at == ')' || *at == ']' || *at == ';' ||
+			 (*at == ' ' && at[1] != '\0' && begins_clause(at + 1, token_length(at + 1)))))
 			break;
 		depth += (*at == '(' || *at == '[') - (*at == ')' || *at == ']');
 	}

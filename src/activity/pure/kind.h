@@ -117,7 +117,7 @@ enum
 	HA_LOCK_PID, /* 0 = a prepared transaction */
 	HA_LOCK_WAITS,
 	HA_LOCK_WAITED_MS,
-	HA_LOCK_PEAK, /* most sessions that waited for this blocker at once */
+	HA_LOCK_PEAK,	/* most sessions that waited for this blocker at once */
 	HA_LOCK_TEXT_ID /* of its statement, if it has held up replay; otherwise 0 */
 };
 

@@ -79,7 +79,8 @@ ha_token_word(const char *at)
 	if (at[0] == '$')
 		return 1 + strspn(at + 1, HA_TOKEN_DIGITS);
 	while ((is_letter(at[0]) || ha_token_is_digit(at[0])) &&
-		   (is_letter(at[length]) || ha_token_is_digit(at[length]) || at[length] == (ha_token_is_digit(at[0]) ? '.' : '$')))
+		   (is_letter(at[length]) || ha_token_is_digit(at[length]) ||
+			at[length] == (ha_token_is_digit(at[0]) ? '.' : '$')))
 		length++;
 	return length;
 }

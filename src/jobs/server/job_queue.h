@@ -22,8 +22,8 @@ typedef struct HaJobQueue
 	HaJobClient client;
 	const char *function;
 	bool includes_own; /* the client's own database gets jobs, too */
-	List *targets;	 /* HaJobTarget: the databases */
-	bool of_primary; /* as in HaDatabaseList */
+	List *targets;	   /* HaJobTarget: the databases */
+	bool of_primary;   /* as in HaDatabaseList */
 	HaJobTarget *running;
 	HaUs posted_us;
 	uint64 version;

@@ -78,7 +78,8 @@ ha_lagring_read(void)
 	return ring;
 }
 
-/* The receiver asks a silent sender for a reply after half of its timeout, so an idle stream is never quiet for longer. */
+/* The receiver asks a silent sender for a reply after half of its timeout, so an idle stream is never quiet for longer.
+ */
 static bool
 may_lack_wal(const HaStandby *standby, TimestampTz now)
 {

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "activity/pure/abridge.h"
 #include "activity/pure/redact.h"
 #include "activity/query.h"
 #include "activity/retention.h"
@@ -215,6 +216,63 @@ constants_are_removed(void **state)
 	assert_string_equal(text, "SELECT ? INTO t ORDER BY 1 DESC, 2");
 }
 
+static void
+plans_and_messages_lose_their_values(void **state)
+{
+	char plan[] = "Seq Scan on t2  (cost=0.00..1.50 rows=3 width=4)\n  Workers Planned: 2\n"
+				  "  Filter: ((a = 42) AND (b = 'x\ny: 7'::text) AND (c = $1) AND (SubPlan 1))";
+	char text[60];
+
+	(void) state;
+	ha_redact_plan(plan);
+	assert_string_equal(plan,
+						"Seq Scan on t2  (cost=0.00..1.50 rows=3 width=4)\n  Workers Planned: 2\n"
+						"  Filter: ((a = ?) AND (b = ?::text) AND (c = $1) AND (SubPlan 1))");
+	ha_redact_format("value \"%.*s\" is 100%% over %lld: %m%", text, sizeof(text));
+	assert_string_equal(text, "value \"?\" is 100% over ?: ?");
+}
+
+static void
+an_abridged_statement_keeps_its_conditions(void **state)
+{
+	static const char *const sample[][2] = {
+		{"/* tag */ SELECT a,\n\tb FROM t -- why", "SELECT a, b FROM t"},
+		{"SELECT t.id, t.first_name, t.last_name, f(t.a, t.b) FROM t WHERE t.mail = $1",
+		 "SELECT t.id, ... FROM t WHERE t.mail = $1"},
+		{"UPDATE \"person\" SET a = $1, bb = $2, cc = $3 WHERE \"person\".\"id\" = $4",
+		 "UPDATE \"person\" SET a = $1, ... WHERE \"id\" = $4"},
+		{"SELECT 1 FROM 商店商店商店商店商店商店商店商店商店 WHERE id = $1",
+		 "SELECT 1 FROM 商 ... 商店商店 WHERE id = $1"},
+	};
+
+	(void) state;
+	for (size_t i = 0; i < sizeof(sample) / sizeof(sample[0]); i++)
+	{
+		char text[200];
+
+		snprintf(text, sizeof(text), "%s", sample[i][0]);
+		ha_abridge(text, 50);
+		assert_string_equal(text, sample[i][1]);
+	}
+}
+
+/* The samples of a table can arrive in any order, because a failover changes the file that has them. */
+static void
+a_size_stays_with_its_time(void **state)
+{
+	static const int64_t sample[][4] = {{20, 900, 30, 100}, {10, 500, 20, 900}, {30, 100, 40, 300}};
+	HaActivityTable *table = ha_activity_table_new(HA_ACTIVITY_TABLES);
+
+	(void) state;
+	for (size_t i = 0; i < 3; i++)
+		assert_true(
+			ha_activity_table_add(table,
+								  &(HaActivityRow){.value = {sample[i][0], sample[i][1], sample[i][2], sample[i][3]}}));
+	assert_int_equal(ha_activity_table_row(table, 0).value[HA_TABLE_FIRST_BYTES], 500);
+	assert_int_equal(ha_activity_table_row(table, 0).value[HA_TABLE_LAST_BYTES], 300);
+	ha_activity_table_free(table);
+}
+
 int
 main(void)
 {
@@ -226,6 +284,9 @@ main(void)
 		cmocka_unit_test_setup_teardown(the_cheapest_rows_are_folded, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_clone_fills_in_what_is_missing, set_up, tear_down),
 		cmocka_unit_test(constants_are_removed),
+		cmocka_unit_test(plans_and_messages_lose_their_values),
+		cmocka_unit_test(an_abridged_statement_keeps_its_conditions),
+		cmocka_unit_test(a_size_stays_with_its_time),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

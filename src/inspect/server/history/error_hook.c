@@ -67,8 +67,7 @@ describe_deadlock(const char *detail, HaInboxEntry *report)
 
 		if (number != 0 && number != MyProcPid && waits_for_lock(number))
 		{
-			ha_redact(pgstat_get_backend_current_activity((int) number, false), false, report->other_text,
-					  sizeof(report->other_text));
+			ha_inbox_redact(pgstat_get_backend_current_activity((int) number, false), report->other_text);
 			report->other_id = ha_inbox_text_id(report->other_text);
 			return;
 		}

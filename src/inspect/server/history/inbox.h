@@ -52,6 +52,9 @@ extern bool ha_inbox_is_open(void);
 /* Describes this session and the statement, which may be NULL. Only a query is known by its query id. */
 extern void ha_inbox_describe(HaInboxEntry *report, HaActivityKind kind, const char *statement);
 
+/* The text of a statement as an entry has it. */
+extern void ha_inbox_redact(const char *statement, char text[HA_INBOX_TEXT_SIZE]);
+
 /* The id of a statement that has no query id. */
 extern int64 ha_inbox_text_id(const char *redacted);
 

@@ -157,7 +157,8 @@ static void
 record_gap(int64 count)
 {
 	int64 now_ms = ha_clock_wall_us() / 1000;
-	HaActivityRow row = {.value = {[HA_ERROR_COUNT] = count, [HA_ERROR_FIRST_MS] = now_ms, [HA_ERROR_LAST_MS] = now_ms}};
+	HaActivityRow row = {
+		.value = {[HA_ERROR_COUNT] = count, [HA_ERROR_FIRST_MS] = now_ms, [HA_ERROR_LAST_MS] = now_ms}};
 
 	if (count > 0)
 		ha_recorder_row(HA_ACTIVITY_ERRORS, &row);

@@ -300,7 +300,9 @@ post(HaJobTarget *target, const List *ready, int64 now_ms)
 
 		if (statement->key.database != target->database.oid)
 			continue;
-		ha_plan_request_write(request, &(HaPlanRequest){statement->key.id, statement->key.user, is_stored ? statement->shape : 0, statement->blocks, statement->text});
+		ha_plan_request_write(request,
+							  &(HaPlanRequest){statement->key.id, statement->key.user, is_stored ? statement->shape : 0,
+											   statement->blocks, statement->text});
 		statement->due = false;
 		statement->planned_sample = sample_number;
 		statement->planned_blocks = statement->blocks;

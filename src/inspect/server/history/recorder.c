@@ -79,7 +79,8 @@ static void
 flush_connections(int64 now_ms)
 {
 	static int64 from_ms = 0;
-	int64 every_ms = ha_guc_duty_s[HA_DUTY_HEALTH] > 0 ? ha_guc_duty_s[HA_DUTY_HEALTH] * INT64CONST(1000) : HA_MINUTE_MS;
+	int64 every_ms = ha_guc_duty_s[HA_DUTY_HEALTH] > 0 ? ha_guc_duty_s[HA_DUTY_HEALTH] * INT64CONST(1000) :
+														 HA_MINUTE_MS;
 
 	if (from_ms == 0 || from_ms > now_ms || now_ms - from_ms > every_ms + LATE_MS)
 		from_ms = now_ms - 1000;

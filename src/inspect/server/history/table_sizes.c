@@ -145,7 +145,8 @@ most_changed_first(const ListCell *a, const ListCell *b)
 	return (change_of(lfirst(a)) < change_of(lfirst(b))) - (change_of(lfirst(a)) > change_of(lfirst(b)));
 }
 
-/* A table that a complete list lacks was dropped or emptied. If another one has taken its name, that one's row counts. */
+/* A table that a complete list lacks was dropped or emptied. If another one has taken its name, that one's row counts.
+ */
 static void
 record_changes(const HaJobTarget *target, List *tables, int64 now_ms)
 {
@@ -210,7 +211,8 @@ was_written(const HaJobTarget *target)
 	ha_monitor_begin();
 	database->written_rows = 0;
 	for (size_t i = 0; i < lengthof(counter); i++)
-		database->written_rows += DatumGetInt64(DirectFunctionCall1(counter[i], ObjectIdGetDatum(target->database.oid)));
+		database->written_rows += DatumGetInt64(
+			DirectFunctionCall1(counter[i], ObjectIdGetDatum(target->database.oid)));
 	for (const PGPROC *proc = ProcGlobal->allProcs; proc < ProcGlobal->allProcs + ProcGlobal->allProcCount; proc++)
 		writing |= proc->databaseId == target->database.oid && TransactionIdIsValid(proc->xid);
 	return writing || database->written_rows != before;
