@@ -151,14 +151,12 @@ subtest 'deadlocks, connections and the disk' => sub {
 subtest 'a standby' => sub {
 	my $report = $cluster->session($standby, application_name => 'month-end');
 
-	enable('idle_in_transaction', 1);
+	enable($_, 1) for qw(idle_in_transaction lock_wait);
+	$cluster->until_replayed($leader, $standby);
 	$report->do('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM pay');
 	like(card(qr/idle in a transaction/), qr/$standby: session @{[ $report->pid ]} .*month-end/s, 'an open transaction');
 
-	$story->sql("UPDATE haops.alert_rule SET enabled = false");
-	enable('lock_wait', 1);
 	enable('lag_seconds', 8);
-	$cluster->until_replayed($leader, $standby);
 	$app->do('ALTER TABLE pay ADD c int');
 	like(card(qr/is .* behind/), qr/waits for session @{[ $report->pid ]} of user postgres, application month-end.*FROM pay/s,
 		'the query that holds up replay');
