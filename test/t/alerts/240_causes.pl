@@ -84,8 +84,8 @@ subtest 'a dropped index' => sub {
 	like($card, qr/DDL at that time: DROP INDEX good/, 'the DDL');
 	like($card, qr/CREATE INDEX CONCURRENTLY \w+ ON public.rental \(customer\); -- psql -d postgres/, 'and the fix');
 	like(card(qr/rental/, 'zh'), qr/DDL\S+DROP INDEX good/, 'in Chinese, too');
-	unlike($story->sql('SET ROLE operator', 'SELECT a::text FROM haops.alerts a UNION ALL SELECT n::text FROM
-		haops.alert_notification n UNION ALL SELECT h::text FROM haops.alert_history h'), qr/max\(note\)|DROP INDEX/,
+	unlike($story->sql('SET ROLE operator; SELECT a::text FROM haops.alerts a UNION ALL SELECT n::text FROM
+		haops.alert_notification n UNION ALL SELECT h::text FROM haops.alert_history h'), qr/^$|max\(note\)|DROP INDEX/,
 		'an operator finds no statement in the alerts');
 	$story->until_sql("SELECT now() - fired_at > '15 s' FROM haops.alert_history WHERE rule = 'statement_regression'",
 		'the slow time is longer than the good one');
@@ -166,8 +166,8 @@ subtest 'a standby' => sub {
 		WHERE label[1] = '$standby'", 'the lag is stored'), 'the history has the lag');
 
 	enable('recovery_conflicts', 0);
-	$cluster->sql($standby, 'ALTER SYSTEM SET max_standby_streaming_delay = 0', 'SELECT pg_reload_conf()');
 	$report->do('COMMIT');
+	$report->do('ALTER SYSTEM SET max_standby_streaming_delay = 0; SELECT pg_reload_conf()');
 	$cluster->until_replayed($leader, $standby);
 	$report->begin('SELECT count(*), pg_sleep(60) FROM pay');
 	$cluster->until_true(sub { $cluster->sql($standby, "SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep'") },
