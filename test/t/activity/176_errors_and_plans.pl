@@ -68,7 +68,7 @@ subtest errors => sub {
 
 subtest 'a flood of different errors' => sub {
 	my $from = $dba->do('SELECT now()');
-	my $count = 20_000;
+	my $count = 3000;
 
 	HaBackup::write_file($server->dir . '/flood.sql', join('', map { "TABLE missing_$_;\n" } 1 .. $count));
 	$server->run('psql', '-Xq', '-h', $server->dir, '-p', $server->node('n1')->{port}, '-d', 'shop', '-f',

@@ -168,6 +168,7 @@ for my $language (qw(en zh))
 	$said =~ s/[0-9a-f]{16}-(\d)/ID-$1/g;
 	$said =~ s{\d/\d+/\d+}{ID}g;
 	$said =~ s{/run/haops_\w+}{/srv}g;
+	$said =~ s/(?:No table is known|Table \S+ in) .*? in the last \w+[.]|(?:最近一天未发现|数据库 \S+ 的表 \S+ 在最近).*?。/GROWTH/g;
 	$said =~ s/template[01]/postgres/g;
 	$said =~ s/\d+ (?:min|分钟)(?: \d+ (?:s|秒))?|\d+ (?:s\b|秒)/DURATION/g;
 	$said =~ s/^(Since TIME)\./$1, for DURATION./mg;    # within its first second it has none

@@ -267,10 +267,12 @@ ready_statements(void)
 	return ready;
 }
 
-/* An alert is waiting for an early plan, so its database need not rest. */
+/* An alert is waiting for an early plan, so its database need not rest. A database without jobs gets no plans. */
 static void
 mark_due(const List *ready)
 {
+	for (int k = 0; k < list_length(ready); k++)
+		((Statement *) list_nth(ready, k))->due = false;
 	for (int i = 0; i < list_length(queue.targets); i++)
 	{
 		HaJobTarget *target = list_nth(queue.targets, i);
@@ -278,10 +280,11 @@ mark_due(const List *ready)
 		target->due_us = HA_US_NEVER;
 		for (int k = 0; k < list_length(ready); k++)
 		{
-			const Statement *statement = list_nth(ready, k);
+			Statement *statement = list_nth(ready, k);
 
 			if (statement->key.database != target->database.oid)
 				continue;
+			statement->due = true;
 			target->due_us = 0;
 			target->rested_us = statement->early ? 0 : target->rested_us;
 		}
