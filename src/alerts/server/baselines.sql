@@ -14,9 +14,9 @@ COMMENT ON FUNCTION haops_internal.baseline_end IS 'the time at which the baseli
 
 -- ---- Statements ----
 
--- The usual figures are the medians of eight slices of a day. That reads a twentieth of the day, and an earlier incident
--- does not count. A statement that reads more because it returns more rows has not regressed. A worse join can be slower
--- without reading more, so a new plan counts, too; a busy machine changes neither.
+-- The usual figures are the medians of eight slices of a day. That reads a twentieth of the day, and an earlier
+-- incident does not count. A statement that reads more because it returns more rows has not regressed. A worse join can
+-- be slower without reading more, so a new plan counts, too; a busy machine changes neither.
 CREATE FUNCTION haops_internal.regressions(every interval, baseline_to timestamptz, OUT database text,
 	OUT queryid bigint, OUT members text, OUT since timestamptz, OUT added_s float8, OUT mean_ms float8,
 	OUT blocks float8, OUT usual_ms float8, OUT usual_blocks float8)
@@ -26,7 +26,8 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 	WITH recent AS MATERIALIZED (
 		SELECT label[2] AS database, id, string_agg(label[1], ', ' ORDER BY value[2] DESC) AS members,
-			max(until) - every AS since, sum(value[1])::float8 * 60 / extract(epoch FROM max(until - since)) AS per_minute,
+			max(until) - every AS since, sum(value[1])::float8 * 60 / extract(epoch FROM max(until - since))
+				AS per_minute,
 			(sum(value[2]) / sum(value[1]))::float8 / 1e6 AS mean_ms,
 			(sum(value[4] + value[5] + value[7]) / sum(value[1]))::float8 AS blocks,
 			(sum(value[4] + value[5] + value[7]) / sum(value[1] + value[3]))::float8 AS blocks_of_row
@@ -98,10 +99,10 @@ COMMENT ON VIEW haops_internal.regression_alert IS 'source of the rule statement
 
 -- ---- Errors ----
 
--- Errors are judged for each SQLSTATE of a database, and for each statement within it, so that neither a steady error of
--- another statement nor an application whose statements all differ misleads. A burst has lasted for half a minute, and
--- has ten times the usual rate, in proportion to the transactions. What has come in three hours of the day is a job that
--- always has these errors. Ended sessions, full servers, deadlocks and recovery conflicts have rules of their own.
+-- Errors are judged for each SQLSTATE of a database, and for each statement within it, so that neither a steady error
+-- of another statement nor an application whose statements all differ misleads. A burst has lasted for half a minute,
+-- and has ten times the usual rate, in proportion to the transactions. What has come in three hours of the day is a job
+-- that always has these errors. Ended sessions, full servers, deadlocks and recovery conflicts have rules of their own.
 CREATE FUNCTION haops_internal.error_bursts(baseline_to timestamptz, OUT database text, OUT sqlstate text,
 	OUT since timestamptz, OUT per_minute float8, OUT usual_per_minute float8, OUT message text, OUT username text,
 	OUT application text, OUT member text, OUT id bigint)
@@ -124,7 +125,8 @@ AS $$
 	busier AS (
 		SELECT coalesce(label[2], '-') AS place,
 			sum((value[7] + value[8]) / nullif(value[1], 0)::float8) FILTER (WHERE is_recent)
-				/ nullif(sum((value[7] + value[8]) / nullif(value[1], 0)::float8) FILTER (WHERE NOT is_recent), 0) AS factor
+				/ nullif(sum((value[7] + value[8]) / nullif(value[1], 0)::float8) FILTER (WHERE NOT is_recent), 0)
+				AS factor
 		FROM (VALUES (true, now() - interval '1 min', timestamptz 'infinity'),
 				(false, baseline_to - interval '1 day', baseline_to)) AS p (is_recent, "from", "to"),
 			haops_internal.history_of('databases', "from", "to")
@@ -151,7 +153,8 @@ COMMENT ON FUNCTION haops_internal.error_bursts IS 'the errors that have become 
 
 CREATE VIEW haops_internal.error_alert AS
 	SELECT database, sqlstate, since, round(per_minute::numeric) AS value,
-		haops_internal.two_digits(usual_per_minute) AS usual, coalesce(message, 'the message is not recorded') AS message,
+		haops_internal.two_digits(usual_per_minute) AS usual, coalesce(message, 'the message is not recorded')
+			AS message,
 		coalesce(message, '未记录错误消息') AS message_zh, coalesce(username, '-') AS username,
 		coalesce(application, '-') AS application, member, haops_internal.statement_label(id) AS statement
 	FROM haops_internal.error_bursts(haops_internal.baseline_end('error_burst', '2 min'));

@@ -20,6 +20,7 @@
 #include "fence/server/gate.h"
 #include "fence/server/shmem.h"
 #include "inspect/server/history/ddl_hook.h"
+#include "inspect/server/history/inbox.h"
 #include "inspect/server/history/recorder.h"
 #include "inspect/server/history/shmem.h"
 #include "inspect/server/monitor/guc_samples.h"
@@ -83,6 +84,7 @@ static const HaShmemPart *const shmem_parts[] = {
 	&ha_notify_shmem_part,
 	&ha_inspect_shmem_part,
 	&ha_recorder_shmem_part,
+	&ha_inbox_shmem_part,
 	&ha_alerts_shmem_part,
 	NULL,
 };

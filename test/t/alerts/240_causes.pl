@@ -39,7 +39,7 @@ sub load
 {
 	my ($name, $rate, $script) = @_;
 
-	HaBackup::write_file($cluster->dir . "/$name.sql", "$script;\n\\! sleep @{[ 1 / $rate ]}\n" x (300 * $rate));
+	HaBackup::write_file($cluster->dir . "/$name.sql", "$script;\nSELECT pg_sleep(1.0 / $rate);\n" x (300 * $rate));
 	return $cluster->spawn($name, 'env', "PGAPPNAME=$name", qw(psql -Xq -d postgres -h), $cluster->dir, '-p',
 		$cluster->node($leader)->{port}, '-f', $cluster->dir . "/$name.sql");
 }

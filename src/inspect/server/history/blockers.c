@@ -9,6 +9,7 @@
 #include "common/hashfn.h"
 #include "common/ip.h"
 #include "executor/spi.h"
+#include "inspect/server/history/inbox.h"
 #include "inspect/server/history/relation_name.h"
 #include "inspect/server/history/shmem.h"
 #include "inspect/server/history/writer.h"

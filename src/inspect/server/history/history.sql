@@ -28,7 +28,8 @@ COMMENT ON FUNCTION haops_internal.history_texts IS 'the recorded texts of state
 CREATE FUNCTION haops_internal.abridge(statement text, most integer) RETURNS text
 LANGUAGE C STABLE STRICT PARALLEL SAFE
 AS 'MODULE_PATHNAME', 'ha_api_abridge';
-COMMENT ON FUNCTION haops_internal.abridge IS 'a statement on one line of so many bytes, with its tables and conditions';
+COMMENT ON FUNCTION haops_internal.abridge IS
+'a statement on one line of so many bytes, with its tables and conditions';
 
 CREATE FUNCTION haops_internal.with_statements(words text, at timestamptz) RETURNS text
 LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
@@ -89,7 +90,8 @@ AS $$
 	SELECT member, reset, counted, 'statements before a reset' FROM stored WHERE reset < counted
 	UNION ALL
 	SELECT member, lower(g), upper(g), 'details of errors' FROM (
-		SELECT label[1], range_agg(tstzrange(to_timestamp(id / 1000.0), to_timestamp(greatest(id, value[3]) / 1000.0), '[]'))
+		SELECT label[1], range_agg(tstzrange(to_timestamp(id / 1000.0), to_timestamp(greatest(id, value[3]) / 1000.0),
+			'[]'))
 		FROM haops_internal.history_of('errors', $1, $2, 4 | 8 | 16 | 128 | 256, 1, '{0}') WHERE label[6] IS NULL
 		GROUP BY 1) AS e (member, periods), unnest(periods) g
 	ORDER BY 2, 1

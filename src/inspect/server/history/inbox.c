@@ -12,7 +12,6 @@
 #include "activity/pure/redact.h"
 #include "common/clock.h"
 #include "common/hashfn.h"
-#include "inspect/server/history/shmem.h"
 #include "libpq/libpq-be.h"
 #include "runtime/server/guc_monitor.h"
 #include "utils/guc.h"
@@ -21,12 +20,28 @@
 #define COMPLETE (UINT64CONST(1) << 23)
 #define HASH_MASK (~(COUNT_MASK | COMPLETE))
 
+typedef struct HaInbox
+{
+	pg_atomic_uint64 state[HA_INBOX_SLOTS];
+	pg_atomic_uint64 lost_errors;
+	HaInboxEntry report[HA_INBOX_SLOTS];
+} HaInbox;
+
+static HaInbox *inbox;
+
+static void
+init(void *memory)
+{
+	inbox = memory;
+}
+
+const HaShmemPart ha_inbox_shmem_part = {"pg_haops inbox", init, sizeof(HaInbox)};
+
 /* A process without a PGPROC can exit at any instruction, which would leave its slot incomplete for good. */
 bool
 ha_inbox_is_open(void)
 {
-	return ha_recorder_shmem != NULL && ha_guc_monitor && MyBackendType == B_BACKEND && MyProc != NULL &&
-		MyProcPort != NULL;
+	return inbox != NULL && ha_guc_monitor && MyBackendType == B_BACKEND && MyProc != NULL && MyProcPort != NULL;
 }
 
 int64
@@ -72,7 +87,7 @@ ha_inbox_describe(HaInboxEntry *report, HaActivityKind kind, const char *stateme
 
 /* Returns false if the slot has another report. */
 static bool
-put_in_slot(HaInbox *inbox, int slot, uint64 hash, const HaInboxEntry *report)
+put_in_slot(int slot, uint64 hash, const HaInboxEntry *report)
 {
 	uint64 state = pg_atomic_read_u64(&inbox->state[slot]);
 
@@ -92,12 +107,11 @@ put_in_slot(HaInbox *inbox, int slot, uint64 hash, const HaInboxEntry *report)
 void
 ha_inbox_put(const HaInboxEntry *report)
 {
-	HaInbox *inbox = &ha_recorder_shmem->inbox;
 	uint64 hash = hash_bytes_extended((const unsigned char *) report, HA_INBOX_KEY_SIZE, 0);
 
 	for (uint64 i = 0; i < HA_INBOX_SLOTS; i++)
 	{
-		if (put_in_slot(inbox, (int) ((hash + i) % HA_INBOX_SLOTS), hash & HASH_MASK, report))
+		if (put_in_slot((int) ((hash + i) % HA_INBOX_SLOTS), hash & HASH_MASK, report))
 			return;
 	}
 	if (report->kind == HA_ACTIVITY_ERRORS)
@@ -107,11 +121,15 @@ ha_inbox_put(const HaInboxEntry *report)
 int64
 ha_inbox_take(int slot, HaInboxEntry *report)
 {
-	HaInbox *inbox = &ha_recorder_shmem->inbox;
-
 	if ((pg_atomic_read_u64(&inbox->state[slot]) & COMPLETE) == 0)
 		return 0;
 	pg_read_barrier();
 	*report = inbox->report[slot];
 	return (int64) (pg_atomic_exchange_u64(&inbox->state[slot], 0) & COUNT_MASK);
+}
+
+int64
+ha_inbox_take_lost(void)
+{
+	return (int64) pg_atomic_exchange_u64(&inbox->lost_errors, 0);
 }

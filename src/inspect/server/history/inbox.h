@@ -10,7 +10,7 @@
 #include "runtime/server/compat.h"
 
 #include "activity/pure/kind.h"
-#include "port/atomics.h"
+#include "runtime/server/shmem.h"
 
 #define HA_INBOX_SLOTS 128
 #define HA_INBOX_TEXT_SIZE 2000
@@ -39,12 +39,7 @@ typedef struct HaInboxEntry
 
 #define HA_INBOX_KEY_SIZE offsetof(HaInboxEntry, at_ms)
 
-typedef struct HaInbox
-{
-	pg_atomic_uint64 state[HA_INBOX_SLOTS]; /* inbox.c */
-	pg_atomic_uint64 lost_errors;
-	HaInboxEntry report[HA_INBOX_SLOTS];
-} HaInbox;
+extern const HaShmemPart ha_inbox_shmem_part;
 
 /* Is this process a client's backend whose reports are wanted? */
 extern bool ha_inbox_is_open(void);
@@ -62,5 +57,8 @@ extern void ha_inbox_put(const HaInboxEntry *report);
 
 /* Of the sampler: empties a slot, and returns how many reports it held. */
 extern int64 ha_inbox_take(int slot, HaInboxEntry *report);
+
+/* Of the sampler: the errors that have found no slot since the last call. */
+extern int64 ha_inbox_take_lost(void);
 
 #endif

@@ -7,8 +7,8 @@
 
 #include "commands/dbcommands.h"
 #include "common/clock.h"
+#include "inspect/server/history/inbox.h"
 #include "inspect/server/history/sessions.h"
-#include "inspect/server/history/shmem.h"
 #include "inspect/server/history/writer.h"
 #include "runtime/server/encoding.h"
 #include "runtime/server/monitor_transaction.h"
@@ -129,7 +129,7 @@ ha_inbox_rows_collect(int64 now_ms)
 		ha_monitor_begin();
 		collect(&report, count, now_ms);
 	}
-	uncollected_errors += (int64) pg_atomic_exchange_u64(&ha_recorder_shmem->inbox.lost_errors, 0);
+	uncollected_errors += ha_inbox_take_lost();
 }
 
 static int

@@ -6,7 +6,6 @@
 
 #include "runtime/server/compat.h"
 #include "access/xact.h"
-#include "inspect/server/history/inbox.h"
 #include "inspect/server/monitor/monitor.h"
 #include "runtime/server/shmem.h"
 
@@ -59,8 +58,6 @@ typedef struct HaRecorderShmem
 		pg_atomic_uint64 began; /* TimestampTz; 0 = none */
 		pg_atomic_uint64 took_us;
 	} duty[HA_DUTY_COUNT];
-
-	HaInbox inbox; /* Backends fill it. */
 } HaRecorderShmem;
 
 extern HaRecorderShmem *ha_recorder_shmem;
