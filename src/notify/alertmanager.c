@@ -136,7 +136,7 @@ alert_of(const HaNotificationBatch *batch, const HaNotification *notification)
 					 time_of(notification->starts_us), "endsAt",
 					 time_of(is_over(notification) && notification->ends_us == 0 ? notification->starts_us :
 																				   notification->ends_us),
-					 "generatorURL", "", "fingerprint", json_string(fingerprint));
+					 "generatorURL", notification->link, "fingerprint", json_string(fingerprint));
 }
 
 static bool

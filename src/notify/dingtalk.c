@@ -60,6 +60,7 @@ static void
 add_markdown(HaText *text, const HaLayout *layout)
 {
 	const HaCard *card = layout->card;
+	HaCardLink link[HA_CARD_LINKS_MAX];
 	char more[96];
 
 	add_paragraph(text, "### ", card->title);
@@ -76,8 +77,8 @@ add_markdown(HaText *text, const HaLayout *layout)
 		ha_text_add_harmless(text, card->field[i].name, true);
 		add_paragraph(text, "**: ", card->field[i].value);
 	}
-	if (card->link[0] != '\0')
-		ha_text_format(text, "[%s](%s)\n\n", card->language == HA_LANGUAGE_ZH ? "处理手册" : "Runbook", card->link);
+	for (uint32_t i = 0, count = ha_card_links(card, link); i < count; i++)
+		ha_text_format(text, "[%s](%s)\n\n", link[i].label, link[i].url);
 	add_paragraph(text, "> ", card->note);
 	ha_text_add(text, layout->channel->keyword); /* as it stands in the file: the robot looks for just that */
 	ha_text_add(text, "\n\n");

@@ -53,6 +53,18 @@ fields_of(const HaCard *card)
 	return fields;
 }
 
+static json_t *
+buttons_of(const HaCard *card)
+{
+	HaCardLink link[HA_CARD_LINKS_MAX];
+	json_t *buttons = json_array();
+
+	for (uint32_t i = 0, count = ha_card_links(card, link); i < count; i++)
+		json_array_append_new(buttons, json_pack("{s:s, s:o, s:s, s:s}", "tag", "button", "text",
+												 plain_text(link[i].label), "url", link[i].url, "type", "default"));
+	return buttons;
+}
+
 /* Who is called by name when it is critical: what the channel's file says, and nobody else. */
 static void
 calls_of(const HaChannel *channel, const HaCard *card, char *text, size_t size)
@@ -96,11 +108,8 @@ card_of(const HaChannel *channel, const HaCard *card, uint32_t lines)
 		json_array_append_new(elements, json_pack("{s:s}", "tag", "hr"));
 		json_array_append_new(elements, json_pack("{s:s, s:o}", "tag", "div", "fields", fields_of(card)));
 	}
-	if (card->link[0] != '\0')
-		json_array_append_new(elements,
-							  json_pack("{s:s, s:[{s:s, s:o, s:s, s:s}]}", "tag", "action", "actions", "tag", "button",
-										"text", plain_text(card->language == HA_LANGUAGE_ZH ? "处理手册" : "Runbook"),
-										"url", card->link, "type", "default"));
+	if (card->link[0] != '\0' || card->runbook[0] != '\0')
+		json_array_append_new(elements, json_pack("{s:s, s:o}", "tag", "action", "actions", buttons_of(card)));
 	snprintf(text, sizeof(text), "%s%s%s", card->note, channel->keyword[0] != '\0' ? " · " : "", channel->keyword);
 	json_array_append_new(elements, json_pack("{s:s, s:[o]}", "tag", "note", "elements", plain_text(text)));
 	return json_pack("{s:{s:b}, s:{s:s, s:o}, s:o}", "config", "wide_screen_mode", 1, "header", "template",

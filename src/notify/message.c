@@ -131,6 +131,8 @@ take_notification(const json_t *object, HaLanguage language, HaNotification *not
 	take_text(words, "reason", notification->reason, sizeof(notification->reason));
 	take_text(object, "remedy", notification->remedy, sizeof(notification->remedy));
 	take_page(object, notification->page, sizeof(notification->page));
+	take_text(object, "queryid", notification->queryid, sizeof(notification->queryid));
+	take_text(object, "database", notification->database, sizeof(notification->database));
 	notification->starts_us = time_of(object, "starts_us");
 	notification->ends_us = time_of(object, "ends_us");
 	take_labels(json_object_get(object, "labels"), notification);

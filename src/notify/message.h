@@ -4,7 +4,8 @@
  *     {"channel": "ops", "more": 0, "notifications": [{"id": "7f3a90c1d2e4b5a6-1", "kind": "firing",
  *       "severity": "critical", "rule": "disk_used", "summary": "...", "description": "...", "value": "91",
  *       "reason": "", "page": "", "starts_us": 1700000000000000, "ends_us": 0, "labels": {"path": "/data"},
- *       "remedy": "...", "zh": {"summary": "...", "description": "...", "value": "91", "reason": ""}}]}
+ *       "remedy": "...", "queryid": "-42", "database": "shop",
+ *       "zh": {"summary": "...", "description": "...", "value": "91", "reason": ""}}]}
  *
  * The input may be any bytes. Texts that are too long are cut between two characters. Labels and notifications beyond
  * the limits are ignored. What is missing is empty, and so are a page that is no plain http(s) address and a time after

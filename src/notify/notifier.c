@@ -89,6 +89,10 @@ ha_notifier_put_request(void *data, size_t size, const HaNotifierRequest *reques
 		put_event(&writer, &request->event[i]);
 	ha_put_u32(&writer, (uint32_t) request->json_bytes);
 	ha_put_bytes(&writer, request->json, request->json_bytes);
+
+	/* An older server ends here, so this needs no new layout. */
+	if (request->page[0] != '\0')
+		ha_put_text(&writer, request->page, sizeof(request->page));
 	return writer.bad ? 0 : writer.used;
 }
 
@@ -117,7 +121,13 @@ ha_notifier_get_request(const void *data, size_t size, HaNotifierRequest *reques
 		get_event(&reader, &request->event[i], &request->record[i]);
 	request->json_bytes = ha_get_u32_max(&reader, (uint32_t) (size - reader.used));
 	request->json = (const char *) data + reader.used;
-	return !reader.bad && reader.used + request->json_bytes == size;
+	if (reader.bad || request->json_bytes > size - reader.used)
+		return false;
+	reader.used += request->json_bytes;
+	if (reader.used == size)
+		return true;
+	ha_get_text(&reader, request->page, sizeof(request->page));
+	return ha_reader_done(&reader) && request->page[0] != '\0';
 }
 
 /* ---- Answers ---- */

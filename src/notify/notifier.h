@@ -14,6 +14,7 @@
 
 #define HA_NOTIFIER_DIRECTORY_SIZE 1024
 #define HA_NOTIFIER_REASON_SIZE 320
+#define HA_NOTIFIER_PAGE_SIZE 128
 
 typedef enum HaNotifierWork
 {
@@ -40,6 +41,7 @@ typedef struct HaNotifierRequest
 	int32_t utc_offset_s;
 	bool has_config;
 	HaConfig config; /* for the names of members */
+	char page[HA_NOTIFIER_PAGE_SIZE]; /* the address of this server's status page; empty = none */
 
 	uint32_t event_count;
 	HaClusterEvent event[HA_NOTIFICATIONS_MAX]; /* each points to its event */

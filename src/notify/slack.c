@@ -39,6 +39,22 @@ add_line(HaText *text, const char *words)
 	add_words(text, words);
 }
 
+/* The runbook is the link of the title. */
+static void
+add_link(HaText *text, const HaLayout *layout)
+{
+	HaCardLink link[HA_CARD_LINKS_MAX];
+
+	if (layout->card->link[0] == '\0')
+		return;
+	(void) ha_card_links(layout->card, link);
+	add_line(text, layout->plain ? link->label : "");
+	ha_text_add(text, layout->plain ? ": " : "\n<");
+	add_words(text, link->url);
+	if (!layout->plain)
+		ha_text_format(text, "|%s>", link->label);
+}
+
 static json_t *
 words_of(const char *words)
 {
@@ -76,8 +92,8 @@ attachment_of(const HaLayout *layout, const char *text)
 								   words_of(card->title), "text", json_string(text), "fields", fields_of(card),
 								   "footer", words_of(card->note), "mrkdwn_in");
 
-	if (card->link[0] != '\0')
-		json_object_set_new(attachment, "title_link", json_string(card->link));
+	if (card->runbook[0] != '\0')
+		json_object_set_new(attachment, "title_link", json_string(card->runbook));
 	json_object_set_new(attachment, "title", words_of(card->title));
 	return attachment;
 }
@@ -104,6 +120,7 @@ ha_slack_layout(HaLayout *layout)
 	ha_card_more(card, card->more + (card->line_count > layout->lines ? card->line_count - layout->lines : 0), more,
 				 sizeof(more));
 	add_line(&text, more);
+	add_link(&text, layout);
 	add_line(&text, layout->channel->keyword);
 	if (layout->plain)
 		message = json_pack("{s:o, s:b}", "text", json_string(bytes), "mrkdwn", 0);

@@ -56,6 +56,7 @@ static void
 add_markdown(HaText *text, const HaLayout *layout)
 {
 	const HaCard *card = layout->card;
+	HaCardLink link[HA_CARD_LINKS_MAX];
 	char more[96];
 
 	add_title(text, card);
@@ -72,8 +73,8 @@ add_markdown(HaText *text, const HaLayout *layout)
 		ha_text_add(text, ": ");
 		ha_text_add_harmless(text, card->field[i].value, true);
 	}
-	if (card->link[0] != '\0')
-		ha_text_format(text, "\n[%s](%s)", card->language == HA_LANGUAGE_ZH ? "处理手册" : "Runbook", card->link);
+	for (uint32_t i = 0, count = ha_card_links(card, link); i < count; i++)
+		ha_text_format(text, "\n[%s](%s)", link[i].label, link[i].url);
 	add_line(text, "", card->note);
 	add_line(text, "", layout->channel->keyword);
 	add_calls(text, layout);
@@ -119,7 +120,7 @@ lay_out(HaLayout *layout, bool *cut)
 	return length > layout->size ? HA_LAYOUT_TOO_LONG : length;
 }
 
-/* One alert that is too long loses its last facts, so that its id, which stands behind them, does not go. */
+/* One alert that is too long loses its link and its last facts, so that its id, which follows them, does not go. */
 size_t
 ha_wecom_layout(HaLayout *layout)
 {
@@ -133,7 +134,11 @@ ha_wecom_layout(HaLayout *layout)
 	for (uint32_t i = 0; card.calls && i < layout->channel->at_count; i++)
 		less.plain |= strcmp(layout->channel->at[i], "@all") == 0; /* markdown can mention only single users */
 	while ((length = lay_out(&less, &cut)) != HA_LAYOUT_TOO_LONG && cut && card.field_count > 0)
-		card.field_count--;
+	{
+		if (card.link[0] == '\0')
+			card.field_count--;
+		card.link[0] = '\0';
+	}
 	return cut && layout->lines > 1 ? HA_LAYOUT_TOO_LONG : length;
 }
 

@@ -43,28 +43,45 @@ is_overdue(void)
 	return ha_clock_boot_us() - job.began_us > LIMIT_US;
 }
 
+static bool
+add_parts(HaPageReading *reading, const HaPeriod *period, json_t *document)
+{
+	if (period->only_statements)
+		return ha_page_add_statements(reading, document);
+	if (!ha_page_add_chart(reading, document))
+		return false;
+	if (reading->statement != 0)
+		return ha_page_add_statement(reading, document);
+	return ha_page_add_blockers(reading, document) && ha_page_add_rankings(reading, document);
+}
+
+/* Without a password the statement is ignored, so that neither the answer nor its delay confirms a guessed id. */
 static void *
 read_period(void *unused)
 {
 	HaPeriod period = ha_period_resolve(job.result.period, ha_clock_wall_us() / 1000);
 	bool trusted = job.settings->password_file[0] != '\0';
+	int64_t statement = trusted ? period.statement : 0;
 	char directory[PATH_MAX];
-	const HaActivityQuery query = {.directory = directory,
-								   .from_ms = period.from_ms,
-								   .to_ms = period.to_ms,
-								   .member = period.member[0] != '\0' ? period.member : NULL,
-								   .cancelled = is_overdue};
+	HaPageReading reading = {.period = {.directory = directory,
+										.from_ms = period.from_ms,
+										.to_ms = period.to_ms,
+										.member = period.member[0] != '\0' ? period.member : NULL,
+										.cancelled = is_overdue},
+							 .trusted = trusted,
+							 .statement = statement,
+							 .database = statement != 0 && period.database[0] != '\0' ? period.database : NULL};
 	json_t *document = json_pack("{si sI sI sb}", "schema", 1, "from", (json_int_t) period.from_ms, "to",
 								 (json_int_t) period.to_ms, "trusted", trusted);
-	HaFault fault;
 
 	(void) ha_files_path(directory, job.settings->data, HA_ACTIVITY_DIRECTORY);
-	if (!ha_page_add_chart(&query, document, &fault) || !ha_page_add_rankings(&query, trusted, document, &fault))
+	if (!ha_page_reading_begin(&reading) || !add_parts(&reading, &period, document))
 	{
 		json_decref(document);
 		document = json_pack("{ss so}", "error", "unreadable", "message",
-							 ha_page_text(trusted ? fault.text : "could not read the history of this period"));
+							 ha_page_text(trusted ? reading.fault.text : "could not read the history of this period"));
 	}
+	ha_page_reading_end(&reading);
 	job.result.document = document;
 	job.result.ended_us = ha_clock_boot_us();
 	return unused;

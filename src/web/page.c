@@ -19,6 +19,9 @@
 	X(chart, "/chart.js", "src/web/page/chart.js", "text/javascript") \
 	X(period, "/period.js", "src/web/page/period.js", "text/javascript") \
 	X(activity, "/activity.js", "src/web/page/activity.js", "text/javascript") \
+	X(rankings, "/rankings.js", "src/web/page/rankings.js", "text/javascript") \
+	X(statement, "/statement.js", "src/web/page/statement.js", "text/javascript") \
+	X(upkeep, "/upkeep.js", "src/web/page/upkeep.js", "text/javascript") \
 	X(activity_style, "/activity.css", "src/web/page/activity.css", "text/css") \
 	X(page, "/page.js", "src/web/page/page.js", "text/javascript")
 

@@ -1,17 +1,35 @@
 /*
- * page_activity.h: /activity.json, from the stored history. These functions wait for the disk.
+ * page_activity.h: the parts of /activity.json, from the stored history. These functions wait for the disk.
+ *
+ * Each adds its keys to the document, or returns false with the reading's fault.
  */
 #ifndef HA_WEB_PAGE_ACTIVITY_H
 #define HA_WEB_PAGE_ACTIVITY_H
 
-#include <jansson.h>
+#include "web/page_reading.h"
 
-#include "activity/query.h"
+/* ---- page_chart.c ---- */
 
-/* Each adds its keys to the document. `period` has the directory, the times and the member. */
-extern bool ha_page_add_chart(const HaActivityQuery *period, json_t *document, HaFault *fault);
+extern bool ha_page_add_chart(HaPageReading *reading, json_t *document);
 
-/* Statement texts, users, applications and clients are only for the `trusted`. */
-extern bool ha_page_add_rankings(const HaActivityQuery *period, bool trusted, json_t *document, HaFault *fault);
+/* This returns the figures of the reading's statement as time series, or NULL. */
+extern json_t *ha_page_trend(HaPageReading *reading);
+
+/* ---- page_rankings.c ---- */
+
+extern bool ha_page_add_statements(HaPageReading *reading, json_t *document);
+extern bool ha_page_add_errors(HaPageReading *reading, json_t *document);
+
+/* These are the two above, and the waits, active statements, connections and growing tables. */
+extern bool ha_page_add_rankings(HaPageReading *reading, json_t *document);
+
+/* ---- page_blockers.c ---- */
+
+extern bool ha_page_add_blockers(HaPageReading *reading, json_t *document);
+
+/* ---- page_statement.c ---- */
+
+/* The reading must be trusted, and have the id of one statement. */
+extern bool ha_page_add_statement(HaPageReading *reading, json_t *document);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * page_chart.c: the load of a period as time series; see page_activity.h.
+ * page_chart.c: the load and the errors of a period, or the calls of a statement, as time series;
+ * see page_activity.h.
  */
 #include <string.h>
 #include <sys/param.h>
@@ -16,6 +17,11 @@ typedef struct Point
 	int64_t samples;
 	int64_t primary_samples;
 	double mean[HA_LOAD_OTHER + 1];
+	double lag_ms;
+	double errors[2]; /* those that were recorded, and those that were only counted */
+	double calls;
+	double total_ms;
+	double blocks;
 } Point;
 
 typedef struct Chart
@@ -42,15 +48,50 @@ round_step(int64_t least_ms)
 	return step_ms;
 }
 
+/* Reads whole points. */
+static bool
+read_steps(HaPageReading *reading, HaActivityQuery query, Chart *chart)
+{
+	chart->from_ms = query.from_ms - query.from_ms % chart->step_ms;
+	chart->count = (query.to_ms - chart->from_ms + chart->step_ms - 1) / chart->step_ms;
+	query.step_ms = chart->step_ms;
+	query.from_ms = chart->from_ms;
+	query.to_ms = chart->from_ms + chart->count * chart->step_ms;
+	return ha_page_reading_query(reading, &query);
+}
+
+/* The same, with a step that suits the period and the stored intervals, which grow when the history is thinned. */
+static bool
+read_chart(HaPageReading *reading, HaActivityQuery query, Chart *chart)
+{
+	chart->step_ms = round_step((query.to_ms - query.from_ms) / POINTS_MAX);
+	if (!read_steps(reading, query, chart))
+		return false;
+	if (reading->result.longest_ms * 2 / 3 <= chart->step_ms)
+		return true;
+	chart->step_ms = round_step(reading->result.longest_ms * 2 / 3);
+	return read_steps(reading, query, chart);
+}
+
+/* Returns NULL for a row outside the chart. */
+static Point *
+point_of(Chart *chart, const HaActivityRow *row)
+{
+	int64_t index = (row->id - chart->from_ms) / chart->step_ms;
+
+	return row->id >= chart->from_ms && index < chart->count ? &chart->point[index] : NULL;
+}
+
+/* ---- The load ---- */
+
 static void
 add_row(Chart *chart, const HaActivityRow *row)
 {
-	int64_t index = (row->id - chart->from_ms) / chart->step_ms;
-	Point *point;
+	Point *point = point_of(chart, row);
 
-	if (row->id < chart->from_ms || index >= chart->count || row->value[HA_LOAD_SAMPLES] == 0)
+	if (point == NULL || row->value[HA_LOAD_SAMPLES] == 0)
 		return;
-	point = &chart->point[index];
+	point->lag_ms = MAX(point->lag_ms, (double) row->value[HA_LOAD_LAG_MS]);
 	point->samples += row->value[HA_LOAD_SAMPLES];
 	point->primary_samples += row->value[HA_LOAD_PRIMARY];
 	chart->has_primary |= point->primary_samples > 0;
@@ -101,20 +142,50 @@ gaps(const Chart *chart, const HaActivityQuery *query)
 	return list;
 }
 
-/* Reads whole points. */
-static bool
-read_load(const HaActivityQuery *period, Chart *chart, HaActivityResult *result, HaFault *fault)
+/* Only a standby has a lag. */
+static json_t *
+lag_series(const Chart *chart)
 {
-	HaActivityQuery query = *period;
+	json_t *list = json_array();
 
-	chart->from_ms = period->from_ms - period->from_ms % chart->step_ms;
-	chart->count = (period->to_ms - chart->from_ms + chart->step_ms - 1) / chart->step_ms;
-	query.kind = HA_ACTIVITY_LOAD;
-	query.member = NULL;
-	query.step_ms = chart->step_ms;
-	query.from_ms = chart->from_ms;
-	query.to_ms = chart->from_ms + chart->count * chart->step_ms;
-	return ha_activity_query(&query, result, fault);
+	for (const Point *point = chart->point; point < chart->point + chart->count; point++)
+		json_array_append_new(list, ha_page_number(point->samples > point->primary_samples ? point->lag_ms : -1));
+	return list;
+}
+
+static json_t *
+error_series(const Chart *chart, bool only_counted)
+{
+	json_t *list = json_array();
+
+	for (const Point *point = chart->point; point < chart->point + chart->count; point++)
+	{
+		bool known = point->samples > 0 || point->errors[false] + point->errors[true] > 0;
+		double per_minute = point->errors[only_counted] * (double) HA_MINUTE_MS / (double) chart->step_ms;
+
+		json_array_append_new(list, ha_page_number(known ? per_minute : -1));
+	}
+	return list;
+}
+
+static bool
+read_errors(HaPageReading *reading, Chart *chart)
+{
+	HaActivityQuery query = reading->period;
+
+	query.kind = HA_ACTIVITY_ERRORS;
+	query.ignore_labels = ~(HA_PAGE_LABEL(HA_LABEL_DATABASE) | HA_PAGE_LABEL(HA_ERROR_SQLSTATE));
+	if (!read_steps(reading, query, chart))
+		return false;
+	for (uint32_t i = 0; i < ha_activity_table_count(reading->result.table); i++)
+	{
+		HaActivityRow row = ha_activity_table_row(reading->result.table, i);
+		Point *point = point_of(chart, &row);
+
+		if (point != NULL && ha_page_reading_covers(reading, &row))
+			point->errors[row.label[HA_ERROR_SQLSTATE][0] == '\0'] += (double) row.value[HA_ERROR_COUNT];
+	}
+	return true;
 }
 
 static void
@@ -131,39 +202,105 @@ add_member(json_t *members, const char *name)
 }
 
 bool
-ha_page_add_chart(const HaActivityQuery *period, json_t *document, HaFault *fault)
+ha_page_add_chart(HaPageReading *reading, json_t *document)
 {
-	Chart chart = {.step_ms = round_step((period->to_ms - period->from_ms) / POINTS_MAX)};
-	HaActivityResult result;
+	const char *member = reading->period.member;
+	HaActivityQuery query = reading->period;
+	Chart chart = {0};
 	json_t *members;
 
-	if (!read_load(period, &chart, &result, fault))
+	query.kind = HA_ACTIVITY_LOAD;
+	query.member = NULL;
+	if (!read_chart(reading, query, &chart))
 		return false;
-	if (result.longest_ms * 2 / 3 > chart.step_ms) /* the history was thinned */
-	{
-		chart.step_ms = round_step(result.longest_ms * 2 / 3);
-		ha_activity_table_free(result.table);
-		if (!read_load(period, &chart, &result, fault))
-			return false;
-	}
 	members = json_array();
-	for (uint32_t i = 0; i < ha_activity_table_count(result.table); i++)
+	for (uint32_t i = 0; i < ha_activity_table_count(reading->result.table); i++)
 	{
-		HaActivityRow row = ha_activity_table_row(result.table, i);
+		HaActivityRow row = ha_activity_table_row(reading->result.table, i);
 
 		add_member(members, row.label[HA_LABEL_MEMBER]);
-		if (period->member == NULL || strcmp(period->member, row.label[HA_LABEL_MEMBER]) == 0)
+		if (member == NULL || strcmp(member, row.label[HA_LABEL_MEMBER]) == 0)
 			add_row(&chart, &row);
 	}
-	ha_activity_table_free(result.table);
 	json_object_set_new(document, "members", members);
+	if (!read_errors(reading, &chart))
+		return false;
 	json_object_set_new(document, "chart",
-						json_pack("{sI sI so so so s{so so so so so}}", "from", (json_int_t) chart.from_ms, "step",
-								  (json_int_t) chart.step_ms, "gaps", gaps(&chart, period), "tps",
+						json_pack("{sI sI so so so so so so s{so so so so so}}", "from", (json_int_t) chart.from_ms,
+								  "step", (json_int_t) chart.step_ms, "gaps", gaps(&chart, &reading->period), "tps",
 								  series(&chart, HA_LOAD_TRANSACTIONS), "connections",
-								  series(&chart, HA_LOAD_CONNECTIONS), "sessions", "running",
-								  series(&chart, HA_LOAD_RUNNING), "standby", series(&chart, HA_LOAD_STANDBY), "io",
-								  series(&chart, HA_LOAD_IO), "lock", series(&chart, HA_LOAD_LOCK), "other",
-								  series(&chart, HA_LOAD_OTHER)));
+								  series(&chart, HA_LOAD_CONNECTIONS), "lag_ms", lag_series(&chart), "errors",
+								  error_series(&chart, false), "errors_only_counted", error_series(&chart, true),
+								  "sessions", "running", series(&chart, HA_LOAD_RUNNING), "standby",
+								  series(&chart, HA_LOAD_STANDBY), "io", series(&chart, HA_LOAD_IO), "lock",
+								  series(&chart, HA_LOAD_LOCK), "other", series(&chart, HA_LOAD_OTHER)));
 	return true;
+}
+
+/* ---- One statement ---- */
+
+static void
+add_calls(Point *point, const HaActivityRow *row)
+{
+	point->calls += (double) row->value[HA_STATEMENT_CALLS];
+	point->total_ms += (double) row->value[HA_STATEMENT_TOTAL_NS] / 1e6;
+	point->blocks += (double) row->value[HA_STATEMENT_BLOCKS_HIT] + (double) row->value[HA_STATEMENT_BLOCKS_READ] +
+		(double) row->value[HA_STATEMENT_TEMP_BLOCKS];
+}
+
+static json_t *
+quotient(double amount, double divisor)
+{
+	return ha_page_number(divisor > 0 ? amount / divisor : -1);
+}
+
+/* The samples may cover only a part of the first and of the last point. */
+static json_t *
+trend_of(const Chart *chart, const HaActivityResult *result)
+{
+	json_t *trend = json_pack("{sI sI s[] s[] s[]}", "from", (json_int_t) chart->from_ms, "step",
+							  (json_int_t) chart->step_ms, "mean_ms", "calls_s", "blocks");
+
+	for (int64_t i = 0; i < chart->count; i++)
+	{
+		const Point *point = &chart->point[i];
+		int64_t from_ms = chart->from_ms + i * chart->step_ms;
+		int64_t covered_ms = MIN(from_ms + chart->step_ms, result->until_ms) - MAX(from_ms, result->since_ms);
+
+		json_array_append_new(json_object_get(trend, "mean_ms"), quotient(point->total_ms, point->calls));
+		json_array_append_new(json_object_get(trend, "calls_s"), quotient(1000 * point->calls, (double) covered_ms));
+		json_array_append_new(json_object_get(trend, "blocks"), quotient(point->blocks, point->calls));
+	}
+	return trend;
+}
+
+json_t *
+ha_page_trend(HaPageReading *reading)
+{
+	HaActivityQuery query = reading->period;
+	Chart chart = {0};
+	Point total = {0};
+	bool partial = false;
+	json_t *trend;
+
+	query.kind = HA_ACTIVITY_STATEMENTS;
+	query.ignore_labels = ~HA_PAGE_LABEL(HA_LABEL_DATABASE);
+	if (!read_chart(reading, query, &chart))
+		return NULL;
+	for (uint32_t i = 0; i < ha_activity_table_count(reading->result.table); i++)
+	{
+		HaActivityRow row = ha_activity_table_row(reading->result.table, i);
+		Point *point = point_of(&chart, &row);
+
+		if (point == NULL || !ha_page_reading_covers(reading, &row))
+			continue;
+		add_calls(point, &row);
+		add_calls(&total, &row);
+		partial |= row.value[HA_STATEMENT_PARTIAL] != 0;
+	}
+	trend = trend_of(&chart, &reading->result);
+	json_object_set_new(trend, "calls", ha_page_number(total.calls));
+	json_object_set_new(trend, "total_ms", ha_page_number(total.total_ms));
+	json_object_set_new(trend, "partial", json_boolean(partial));
+	return trend;
 }

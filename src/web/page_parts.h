@@ -52,7 +52,7 @@ extern double ha_page_lag_ms(const HaPage *page, const char *member);
 /* Of this server. */
 extern json_t *ha_page_disk(const HaPage *page);
 
-/* Sets alerts, load, locks, statements, ends, findings and unwatched; findings may change the verdict. */
+/* Sets alerts, load, locks, statements, ends, findings, upkeep and unwatched; findings may change the verdict. */
 extern void ha_page_add_samples(const HaPage *page, bool trusted, json_t *now);
 
 /* ---- page_standalone.c ---- */

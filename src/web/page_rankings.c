@@ -1,259 +1,260 @@
 /*
- * page_rankings.c: the top waits, statements and blockers of a period; see page_activity.h.
+ * page_rankings.c: the top waits, statements, errors, connections and tables of a period; see page_activity.h.
  */
-#include <string.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "web/page_activity.h"
 #include "web/page_parts.h"
 
-#define ROWS_SHOWN 8
-#define BIT(label) (1u << (label))
-
-typedef struct Ranking
-{
-	const HaActivityQuery *period;
-	bool trusted;
-	HaActivityResult result;
-	HaActivityTable *texts; /* NULL unless trusted */
-	HaFault *fault;
-} Ranking;
-
-static json_t *
-private_text(const Ranking *ranking, const char *text)
-{
-	return ha_page_text(ranking->trusted ? text : NULL);
-}
-
-/* Replaces the result: grouped by `labels`, and sorted by the value `order`. */
-static bool
-read_ranked(Ranking *ranking, HaActivityKind kind, uint32_t labels, bool by_id, int order)
-{
-	HaActivityQuery query = *ranking->period;
-
-	query.kind = kind;
-	query.ignore_labels = ~labels;
-	query.ignore_id = !by_id;
-	ha_activity_table_free(ranking->result.table);
-	if (!ha_activity_query(&query, &ranking->result, ranking->fault))
-		return false;
-	ha_activity_table_sort(ranking->result.table, order);
-	return true;
-}
-
-static bool
-read_texts(Ranking *ranking)
-{
-	if (ranking->trusted)
-		ranking->texts = ha_activity_texts(ranking->period, ranking->fault);
-	return !ranking->trusted || ranking->texts != NULL;
-}
-
-/* ---- Waits and statements ---- */
-
-static json_t *
-of_wait(const Ranking *ranking, const HaActivityRow *row)
-{
-	(void) ranking;
-	return json_pack("{so so sI}", "type", ha_page_text(row->label[HA_SESSION_WAIT_TYPE]), "event",
-					 ha_page_text(row->label[HA_SESSION_WAIT_EVENT]), "seconds",
-					 (json_int_t) row->value[HA_SESSION_SECONDS]);
-}
-
-static json_t *
-text_of(const Ranking *ranking, const HaActivityRow *row)
-{
-	return ha_page_text(ranking->texts != NULL ? ha_activity_text(ranking->texts, row->id) : NULL);
-}
-
-/* The identifier of a utility statement is a hash of its text, so it would confirm a guess at a password in it. */
-static json_t *
-id_of(const Ranking *ranking, const HaActivityRow *row)
-{
-	return ranking->trusted ? json_sprintf("%lld", (long long) row->id) : json_null();
-}
-
-static json_t *
-of_active(const Ranking *ranking, const HaActivityRow *row)
-{
-	return json_pack("{so so so so so sI}", "id",
-					 row->value[HA_SESSION_NO_QUERY_ID] ? json_null() : id_of(ranking, row), "query",
-					 text_of(ranking, row), "db", ha_page_text(row->label[HA_LABEL_DATABASE]), "user",
-					 private_text(ranking, row->label[HA_LABEL_USER]), "app",
-					 private_text(ranking, row->label[HA_SESSION_APPLICATION]), "seconds",
-					 (json_int_t) row->value[HA_SESSION_SECONDS]);
-}
-
-static json_t *
-of_statement(const Ranking *ranking, const HaActivityRow *row)
-{
-	double calls = (double) row->value[HA_STATEMENT_CALLS];
-	double period_ms = (double) (ranking->result.until_ms - ranking->result.since_ms);
-
-	return json_pack("{so so so so so so sb}", "id", id_of(ranking, row), "query", text_of(ranking, row), "db",
-					 ha_page_text(row->label[HA_LABEL_DATABASE]), "user",
-					 private_text(ranking, row->label[HA_LABEL_USER]), "mean_ms",
-					 ha_page_number((double) row->value[HA_STATEMENT_TOTAL_NS] / 1e6 / MAX(calls, 1)), "calls_s",
-					 ha_page_number(1000 * calls / MAX(period_ms, 1)), "partial",
-					 row->value[HA_STATEMENT_PARTIAL] != 0);
-}
-
-static const struct List
+typedef struct List
 {
 	const char *key;
-	json_t *(*describe)(const Ranking *ranking, const HaActivityRow *row);
+	json_t *(*describe)(const HaPageReading *reading, const HaActivityRow *row);
+	bool (*counts)(const HaActivityRow *row); /* NULL = every row does */
 	HaActivityKind kind;
+	bool by_id;
 	int order;
 	uint32_t labels;
 	uint32_t private_labels;
-} lists[] = {
-	{"waits", of_wait, HA_ACTIVITY_SESSIONS, HA_SESSION_SECONDS, BIT(HA_SESSION_WAIT_TYPE) | BIT(HA_SESSION_WAIT_EVENT),
-	 0},
-	{"active", of_active, HA_ACTIVITY_SESSIONS, HA_SESSION_SECONDS, BIT(HA_LABEL_DATABASE),
-	 BIT(HA_LABEL_USER) | BIT(HA_SESSION_APPLICATION)},
-	{"statements", of_statement, HA_ACTIVITY_STATEMENTS, HA_STATEMENT_TOTAL_NS,
-	 BIT(HA_LABEL_DATABASE) | BIT(HA_STATEMENT_TOPLEVEL), BIT(HA_LABEL_USER)},
-};
+} List;
 
-/* The time of a nested statement is part of its caller's. */
-static double
-weight(const struct List *list, HaActivityRow row)
+static int64_t
+weight(const HaPageReading *reading, const List *list, const HaActivityRow *row)
 {
-	if (list->kind == HA_ACTIVITY_STATEMENTS && row.label[HA_STATEMENT_TOPLEVEL][0] == 'f')
-		return 0;
-	return (double) row.value[list->order];
+	return ha_page_reading_covers(reading, row) && (list->counts == NULL || list->counts(row)) ?
+		row->value[list->order] :
+		0;
 }
 
 static bool
-add_list(Ranking *ranking, const struct List *list, json_t *document)
+add_list(HaPageReading *reading, const List *list, json_t *document)
 {
 	const HaActivityTable *table;
 	double total = 0;
 	json_t *rows;
 
-	if (!read_ranked(ranking, list->kind, list->labels | (ranking->trusted ? list->private_labels : 0),
-					 list->describe != of_wait, list->order))
+	if (!ha_page_reading_rank(reading, list->kind, list->labels | (reading->trusted ? list->private_labels : 0),
+							  list->by_id, list->order))
 		return false;
-	table = ranking->result.table;
+	table = reading->result.table;
 	for (uint32_t i = 0; i < ha_activity_table_count(table); i++)
-		total += weight(list, ha_activity_table_row(table, i));
+	{
+		HaActivityRow row = ha_activity_table_row(table, i);
+
+		total += (double) weight(reading, list, &row);
+	}
 	rows = json_array();
-	for (uint32_t i = 0; i < ha_activity_table_count(table) && json_array_size(rows) < ROWS_SHOWN; i++)
+	for (uint32_t i = 0; i < ha_activity_table_count(table) && json_array_size(rows) < HA_PAGE_ROWS; i++)
 	{
 		HaActivityRow row = ha_activity_table_row(table, i);
 		json_t *object;
 
-		if (weight(list, row) == 0)
+		if (weight(reading, list, &row) == 0)
 			continue;
-		object = list->describe(ranking, &row);
-		json_object_set_new(object, "share", ha_page_number(weight(list, row) / total));
+		object = list->describe(reading, &row);
+		json_object_set_new(object, "share", ha_page_number((double) row.value[list->order] / total));
 		json_array_append_new(rows, object);
 	}
 	json_object_set_new(document, list->key, rows);
-	if (list->kind == HA_ACTIVITY_STATEMENTS) /* sampled less often than sessions */
-		json_object_set_new(document, "statements_period",
-							json_pack("[II]", (json_int_t) ranking->result.since_ms,
-									  (json_int_t) ranking->result.until_ms));
 	return true;
 }
 
-/* ---- Blockers ---- */
+/* ---- Waits and statements ---- */
 
-/* As in the lock tree: the key of an advisory lock is the application's data, and an object may be a role. */
-static const char *
-target_of(const Ranking *ranking, const HaActivityRow *row)
+static json_t *
+of_wait(const HaPageReading *reading, const HaActivityRow *row)
 {
-	const char *type = row->label[HA_LOCK_TYPE];
-	bool hidden = !ranking->trusted && (strcmp(type, "advisory") == 0 || strcmp(type, "object") == 0);
-
-	return hidden || row->label[HA_LOCK_TARGET][0] == '\0' ? type : row->label[HA_LOCK_TARGET];
+	(void) reading;
+	return json_pack("{so so sI}", "type", ha_page_text(row->label[HA_SESSION_WAIT_TYPE]), "event",
+					 ha_page_text(row->label[HA_SESSION_WAIT_EVENT]), "seconds",
+					 (json_int_t) row->value[HA_SESSION_SECONDS]);
 }
 
-/* `row` is that of its longest waits. */
+/* The key "id" is a query id, whereas "statement" may also be a hash of the text. */
 static json_t *
-of_blocker(const Ranking *ranking, const HaActivityRow *total, const HaActivityRow *row)
+of_active(const HaPageReading *reading, const HaActivityRow *row)
 {
-	return json_pack("{so sI sI sI sI sI so so so so so so so so so so so s[]}", "id",
-					 json_sprintf("%lld", (long long) row->id), "pid", (json_int_t) total->value[HA_LOCK_PID], "from",
-					 (json_int_t) total->value[HA_LOCK_FIRST_MS], "to", (json_int_t) total->value[HA_LOCK_LAST_MS],
-					 "held_up", (json_int_t) total->value[HA_LOCK_PEAK], "waited_ms",
-					 (json_int_t) total->value[HA_LOCK_WAITED_MS], "member", ha_page_text(row->label[HA_LABEL_MEMBER]),
-					 "db", ha_page_text(row->label[HA_LABEL_DATABASE]), "on", ha_page_text(target_of(ranking, row)),
-					 "on_zh", ha_page_text(ha_page_lock_target_zh(target_of(ranking, row)).text), "mode",
-					 ha_page_text(row->label[HA_LOCK_MODE]), "state", ha_page_text(row->label[HA_LOCK_STATE]), "user",
-					 private_text(ranking, row->label[HA_LABEL_USER]), "app",
-					 private_text(ranking, row->label[HA_LOCK_APPLICATION]), "client",
-					 private_text(ranking, row->label[HA_LOCK_CLIENT]), "gid",
-					 private_text(ranking, row->label[HA_LOCK_GID]), "query",
-					 private_text(ranking, row->label[HA_LOCK_QUERY]), "waiters");
+	return json_pack("{so so so so so so sI}", "id",
+					 row->value[HA_SESSION_NO_QUERY_ID] ? json_null() : ha_page_reading_id(reading, row->id),
+					 "statement", ha_page_reading_id(reading, row->id), "query",
+					 ha_page_reading_statement(reading, row->id), "db", ha_page_text(row->label[HA_LABEL_DATABASE]),
+					 "user", ha_page_reading_text(reading, row->label[HA_LABEL_USER]), "app",
+					 ha_page_reading_text(reading, row->label[HA_SESSION_APPLICATION]), "seconds",
+					 (json_int_t) row->value[HA_SESSION_SECONDS]);
 }
 
 static json_t *
-of_waiter(const Ranking *ranking, const HaActivityRow *row)
+of_statement(const HaPageReading *reading, const HaActivityRow *row)
 {
-	return json_pack("{sI so so so so so}", "waited_ms", (json_int_t) row->value[HA_LOCK_WAITED_MS], "on",
-					 ha_page_text(target_of(ranking, row)), "on_zh",
-					 ha_page_text(ha_page_lock_target_zh(target_of(ranking, row)).text), "user",
-					 private_text(ranking, row->label[HA_LOCK_WAITER_USER]), "app",
-					 private_text(ranking, row->label[HA_LOCK_WAITER_APPLICATION]), "query",
-					 private_text(ranking, row->label[HA_LOCK_WAITER_QUERY]));
+	double calls = (double) row->value[HA_STATEMENT_CALLS];
+	double period_ms = (double) (reading->result.until_ms - reading->result.since_ms);
+
+	return json_pack("{so so so so so so sb}", "id", ha_page_reading_id(reading, row->id), "query",
+					 ha_page_reading_statement(reading, row->id), "db", ha_page_text(row->label[HA_LABEL_DATABASE]),
+					 "user", ha_page_reading_text(reading, row->label[HA_LABEL_USER]), "mean_ms",
+					 ha_page_number((double) row->value[HA_STATEMENT_TOTAL_NS] / 1e6 / MAX(calls, 1)), "calls_s",
+					 ha_page_number(1000 * calls / MAX(period_ms, 1)), "partial",
+					 row->value[HA_STATEMENT_PARTIAL] != 0);
 }
 
-static json_t *
-with_waiters(const Ranking *ranking, const HaActivityRow *total)
+/* The time of a nested statement is part of its caller's. */
+static bool
+is_toplevel(const HaActivityRow *row)
 {
-	const HaActivityTable *table = ranking->result.table;
-	json_t *blocker = NULL;
+	return row->label[HA_STATEMENT_TOPLEVEL][0] != 'f';
+}
 
-	for (uint32_t i = 0, shown = 0; i < ha_activity_table_count(table) && shown < ROWS_SHOWN; i++)
-	{
-		HaActivityRow row = ha_activity_table_row(table, i);
+bool
+ha_page_add_statements(HaPageReading *reading, json_t *document)
+{
+	static const List list = {.key = "statements",
+							  .describe = of_statement,
+							  .counts = is_toplevel,
+							  .kind = HA_ACTIVITY_STATEMENTS,
+							  .by_id = true,
+							  .order = HA_STATEMENT_TOTAL_NS,
+							  .labels = HA_PAGE_LABEL(HA_LABEL_DATABASE) | HA_PAGE_LABEL(HA_STATEMENT_TOPLEVEL),
+							  .private_labels = HA_PAGE_LABEL(HA_LABEL_USER)};
 
-		if (row.id != total->id)
-			continue;
-		if (shown++ == 0)
-			blocker = of_blocker(ranking, total, &row);
-		json_array_append_new(json_object_get(blocker, "waiters"), of_waiter(ranking, &row));
-	}
-	return blocker;
+	if (!add_list(reading, &list, document))
+		return false;
+
+	/* They are sampled less often than sessions, so they have a period of their own. */
+	json_object_set_new(document, "statements_period",
+						json_pack("[II]", (json_int_t) reading->result.since_ms,
+								  (json_int_t) reading->result.until_ms));
+	return true;
+}
+
+/* ---- Errors ---- */
+
+static json_t *
+of_error(const HaPageReading *reading, const HaActivityRow *row)
+{
+	int64_t other = strtoll(row->label[HA_ERROR_OTHER_ID], NULL, 10);
+
+	return json_pack("{sI sI sI so so so so so so so so so}", "count", (json_int_t) row->value[HA_ERROR_COUNT], "from",
+					 (json_int_t) row->value[HA_ERROR_FIRST_MS], "to", (json_int_t) row->value[HA_ERROR_LAST_MS],
+					 "sqlstate", ha_page_text(row->label[HA_ERROR_SQLSTATE]), "db",
+					 ha_page_text(row->label[HA_LABEL_DATABASE]), "message",
+					 ha_page_reading_text(reading, row->label[HA_ERROR_MESSAGE]), "user",
+					 ha_page_reading_text(reading, row->label[HA_LABEL_USER]), "app",
+					 ha_page_reading_text(reading, row->label[HA_ERROR_APPLICATION]), "statement",
+					 row->id != 0 ? ha_page_reading_id(reading, row->id) : json_null(), "query",
+					 ha_page_reading_statement(reading, row->id), "other_statement",
+					 other != 0 ? ha_page_reading_id(reading, other) : json_null(), "other_query",
+					 ha_page_reading_statement(reading, other));
 }
 
 static bool
-add_blockers(Ranking *ranking, json_t *document)
+is_described(const HaActivityRow *row)
 {
-	HaActivityRow total[ROWS_SHOWN]; /* only ids and values outlive the table */
-	uint32_t count = 0;
+	return row->label[HA_ERROR_SQLSTATE][0] != '\0';
+}
+
+bool
+ha_page_add_errors(HaPageReading *reading, json_t *document)
+{
+	const List list = {.key = "errors",
+					   .describe = of_error,
+					   .counts = is_described,
+					   .kind = HA_ACTIVITY_ERRORS,
+					   .by_id = reading->trusted,
+					   .order = HA_ERROR_COUNT,
+					   .labels = HA_PAGE_LABEL(HA_LABEL_DATABASE) | HA_PAGE_LABEL(HA_ERROR_SQLSTATE),
+					   .private_labels = HA_PAGE_LABEL(HA_LABEL_USER) | HA_PAGE_LABEL(HA_ERROR_APPLICATION) |
+						   HA_PAGE_LABEL(HA_ERROR_MESSAGE) | HA_PAGE_LABEL(HA_ERROR_OTHER_ID)};
+	double only_counted = 0;
+
+	if (!add_list(reading, &list, document))
+		return false;
+	for (uint32_t i = 0; i < ha_activity_table_count(reading->result.table); i++)
+	{
+		HaActivityRow row = ha_activity_table_row(reading->result.table, i);
+
+		only_counted += is_described(&row) ? 0 : (double) row.value[HA_ERROR_COUNT];
+	}
+	json_object_set_new(document, "errors_only_counted", ha_page_number(only_counted));
+	return true;
+}
+
+/* ---- Who and what grew ---- */
+
+static json_t *
+of_application(const HaPageReading *reading, const HaActivityRow *row)
+{
+	double seconds = MAX((double) (reading->result.until_ms - reading->result.since_ms) / 1000, 1);
+
+	return json_pack("{so so so so sI so}", "app", ha_page_reading_text(reading, row->label[HA_CONNECTION_APPLICATION]),
+					 "user", ha_page_reading_text(reading, row->label[HA_LABEL_USER]), "db",
+					 ha_page_text(row->label[HA_LABEL_DATABASE]), "member", ha_page_text(row->label[HA_LABEL_MEMBER]),
+					 "peak", (json_int_t) row->value[HA_CONNECTION_PEAK], "mean",
+					 ha_page_number((double) row->value[HA_CONNECTION_SECONDS] / seconds));
+}
+
+static int64_t
+growth_bytes(const int64_t *value)
+{
+	return value[HA_TABLE_LAST_BYTES] - value[HA_TABLE_FIRST_BYTES];
+}
+
+/* No stored value is the growth, so the rows are inserted into the list in its order. */
+static bool
+add_growth(HaPageReading *reading, json_t *document)
+{
 	json_t *rows;
 
-	if (!read_ranked(ranking, HA_ACTIVITY_LOCKS, 0, true, HA_LOCK_WAITED_MS))
-		return false;
-	for (uint32_t i = 0; i < ha_activity_table_count(ranking->result.table) && count < ROWS_SHOWN; i++)
-	{
-		HaActivityRow row = ha_activity_table_row(ranking->result.table, i);
-
-		/* A thinned interval reaches beyond the period. */
-		if (row.value[HA_LOCK_FIRST_MS] <= ranking->period->to_ms &&
-			row.value[HA_LOCK_LAST_MS] >= ranking->period->from_ms)
-			total[count++] = row;
-	}
-	if (count > 0 && !read_ranked(ranking, HA_ACTIVITY_LOCKS, UINT32_MAX, true, HA_LOCK_WAITED_MS))
+	if (!ha_page_reading_rank(reading, HA_ACTIVITY_TABLES, ~HA_PAGE_LABEL(HA_LABEL_MEMBER), false, HA_TABLE_LAST_BYTES))
 		return false;
 	rows = json_array();
-	for (uint32_t i = 0; i < count; i++)
-		json_array_append_new(rows, with_waiters(ranking, &total[i]));
-	json_object_set_new(document, "blockers", rows);
+	for (uint32_t i = 0; i < ha_activity_table_count(reading->result.table); i++)
+	{
+		HaActivityRow row = ha_activity_table_row(reading->result.table, i);
+		size_t place = json_array_size(rows);
+
+		while (place > 0 &&
+			   json_integer_value(json_object_get(json_array_get(rows, place - 1), "growth")) < growth_bytes(row.value))
+			place--;
+		if (growth_bytes(row.value) <= 0 || place == HA_PAGE_ROWS)
+			continue;
+		json_array_insert_new(rows, place,
+							  json_pack("{so so so sI sI}", "db", ha_page_text(row.label[HA_LABEL_DATABASE]), "schema",
+										ha_page_text(row.label[HA_TABLE_SCHEMA]), "table",
+										ha_page_text(row.label[HA_TABLE_NAME]), "growth",
+										(json_int_t) growth_bytes(row.value), "bytes",
+										(json_int_t) row.value[HA_TABLE_LAST_BYTES]));
+		if (json_array_size(rows) > HA_PAGE_ROWS)
+			json_array_remove(rows, HA_PAGE_ROWS);
+	}
+	json_object_set_new(document, "tables", rows);
 	return true;
 }
 
 bool
-ha_page_add_rankings(const HaActivityQuery *period, bool trusted, json_t *document, HaFault *fault)
+ha_page_add_rankings(HaPageReading *reading, json_t *document)
 {
-	Ranking ranking = {.period = period, .trusted = trusted, .fault = fault};
-	bool ok = read_texts(&ranking) && add_blockers(&ranking, document);
+	static const List waits = {.key = "waits",
+							   .describe = of_wait,
+							   .kind = HA_ACTIVITY_SESSIONS,
+							   .order = HA_SESSION_SECONDS,
+							   .labels = HA_PAGE_LABEL(HA_SESSION_WAIT_TYPE) | HA_PAGE_LABEL(HA_SESSION_WAIT_EVENT)};
+	static const List active = {.key = "active",
+								.describe = of_active,
+								.kind = HA_ACTIVITY_SESSIONS,
+								.by_id = true,
+								.order = HA_SESSION_SECONDS,
+								.labels = HA_PAGE_LABEL(HA_LABEL_DATABASE),
+								.private_labels = HA_PAGE_LABEL(HA_LABEL_USER) | HA_PAGE_LABEL(HA_SESSION_APPLICATION)};
 
-	for (size_t i = 0; ok && i < sizeof(lists) / sizeof(lists[0]); i++)
-		ok = add_list(&ranking, &lists[i], document);
-	ha_activity_table_free(ranking.result.table);
-	ha_activity_table_free(ranking.texts);
-	return ok;
+	/* Peaks cannot be added up, so this list keeps all labels, and is only for the trusted. */
+	static const List applications = {.key = "applications",
+									  .describe = of_application,
+									  .kind = HA_ACTIVITY_CONNECTIONS,
+									  .order = HA_CONNECTION_PEAK,
+									  .labels = UINT32_MAX};
+
+	return add_list(reading, &waits, document) && add_list(reading, &active, document) &&
+		ha_page_add_statements(reading, document) && ha_page_add_errors(reading, document) &&
+		(!reading->trusted || add_list(reading, &applications, document)) && add_growth(reading, document);
 }

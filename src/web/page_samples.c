@@ -222,13 +222,15 @@ alerts(const HaPage *page, bool trusted)
 
 	for (Rows rows = {.page = page, .id = HA_SAMPLE_ALERT_LIST}; next(&rows);)
 		json_array_append_new(list,
-							  json_pack("{so so so so so so so}", "id", text_if(true, &rows, "id"), "level",
+							  json_pack("{so so so so so so so so so}", "id", text_if(true, &rows, "id"), "level",
 										text_if(true, &rows, "level"), "since",
 										ha_page_number(1000 * number(&rows, "since")), "text",
 										text_if(true, &rows, trusted ? "summary" : "rule"), "help",
 										text_if(trusted, &rows, "description"), "text_zh",
 										text_if(trusted, &rows, "summary_zh"), "help_zh",
-										text_if(trusted, &rows, "description_zh")));
+										text_if(trusted, &rows, "description_zh"), "statement",
+										text_if(trusted, &rows, "statement"), "database",
+										text_if(trusted, &rows, "database")));
 	return list;
 }
 
@@ -276,6 +278,21 @@ findings(const HaPage *page, bool trusted)
 										ha_page_number(1000 * number(&rows, "since")), "text",
 										text_if(true, &rows, trusted ? "summary" : "rule"), "text_zh",
 										text_if(trusted, &rows, "summary_zh")));
+	return list;
+}
+
+static json_t *
+upkeep(const HaPage *page)
+{
+	json_t *list = json_array();
+
+	for (Rows rows = {.page = page, .id = HA_SAMPLE_UPKEEP}; next(&rows);)
+		json_array_append_new(list,
+							  json_pack("{so so so so so so so}", "kind", text_if(true, &rows, "kind"), "count",
+										ha_page_number(number(&rows, "count")), "db", text_if(true, &rows, "database"),
+										"object", text_if(true, &rows, "object"), "table",
+										text_if(true, &rows, "table"), "detail", text_if(true, &rows, "detail"),
+										"bytes", ha_page_number(number(&rows, "bytes"))));
 	return list;
 }
 
@@ -372,6 +389,7 @@ ha_page_add_samples(const HaPage *page, bool trusted, json_t *now)
 	json_object_set_new(now, "statements", page->statements != NULL ? json_incref(page->statements) : json_array());
 	json_object_set_new(now, "ends", ends(page));
 	json_object_set_new(now, "findings", findings(page, trusted));
+	json_object_set_new(now, "upkeep", upkeep(page));
 	json_object_set_new(now, "unwatched", unwatched(page));
 	qualify_verdict(page, now);
 }

@@ -1,6 +1,7 @@
 /*
  * period.c: see period.h.
  */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,6 +23,25 @@ parse_time(const char *text, int64_t *ms)
 	else if (ha_moment_parse_offset(text, &us, &ignored))
 		*ms = us / 1000;
 	return *ms > 0;
+}
+
+static bool
+parse_statement(const HaHttpRequest *request, HaPeriod *period)
+{
+	const char *id = ha_httpd_argument(request, "statement");
+	const char *database = ha_httpd_argument(request, "database");
+	char *end;
+
+	if (id == NULL)
+		return true;
+	errno = 0;
+	period->statement = strtoll(id, &end, 10);
+	if (errno != 0 || *end != '\0' || period->statement == 0 ||
+		(database != NULL && strlen(database) >= sizeof(period->database)))
+		return false;
+	if (database != NULL)
+		memcpy(period->database, database, strlen(database) + 1);
+	return true;
 }
 
 static const char *
@@ -48,6 +68,9 @@ ha_period_parse(const HaHttpRequest *request, int64_t now_ms, HaPeriod *period, 
 					  "\"last\" must be a duration such as 15min, 6h or 7d, and cannot be used with \"from\"");
 	if (member != NULL && strlen(member) >= sizeof(period->member))
 		return refuse(fault, "bad_member", "\"member\" is too long");
+	if (!parse_statement(request, period))
+		return refuse(fault, "bad_statement",
+					  "\"statement\" must be a query identifier, and \"database\" the name of a database");
 	if (period->to_ms != 0 && period->from_ms >= period->to_ms)
 		return refuse(fault, "empty_period", "\"from\" must be before \"to\"");
 	if (period->from_ms >= now_ms)

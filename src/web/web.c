@@ -138,7 +138,7 @@ tell_activity(Web *web, const HaHttpRequest *request, HaHttpAnswer *answer)
 static void
 refresh_statements(Web *web)
 {
-	static const HaPeriod last_hour = {.last_ms = HA_PERIOD_DEFAULT_MS};
+	static const HaPeriod last_hour = {.last_ms = HA_PERIOD_DEFAULT_MS, .only_statements = true};
 	bool due = (web->settings->parts & HA_WEB_PAGE) && ha_clock_boot_us() >= web->statements_due_us;
 	json_t *activity = due ? ha_history_reader_poll(web->settings, &last_hour) : NULL;
 

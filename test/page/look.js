@@ -1,10 +1,10 @@
 /*
  * Opens the page in Chromium, waits until its text matches, and prints what it saw as one line of JSON.
  *
- *     node look.js URL PATTERN [PICTURE [WIDTH [blocker]]]
+ *     node look.js URL PATTERN [PICTURE [WIDTH [blocker|statement]]]
  *
  * With "blocker" it then clicks the top of the lock waits in the chart, and the first blocker. Last, it tries the
- * other ways to choose a period.
+ * other ways to choose a period. With "statement" it leaves a statement's view, and returns by the list of statements.
  */
 'use strict';
 const { chromium } = require('playwright-core');
@@ -54,6 +54,17 @@ async function choosePeriods(page) {
 	return error;
 }
 
+/**
+ * Each step throws unless it has its effect.
+ * @param {import('playwright-core').Page} page
+ */
+async function leaveAndReturn(page) {
+	const text = await page.locator('#statement code').innerText();
+	await page.locator('nav a').click();
+	await page.locator('td a', { hasText: text }).first().click();
+	await page.locator('#advice button').click();
+}
+
 async function look(url, pattern, picture, width, action) {
 	const browser = await chromium.launch({ executablePath: '/usr/bin/chromium' });
 	const context = await browser.newContext({
@@ -90,6 +101,7 @@ async function look(url, pattern, picture, width, action) {
 		.waitFor({ timeout: 25000 })
 		.catch(() => {});
 	if (action === 'blocker') await clickToBlocker(page);
+	if (action === 'statement') await leaveAndReturn(page);
 	if (picture) await page.screenshot({ path: picture, fullPage: true });
 	const seen = await page.evaluate(async () => {
 		const painted = new Promise(done =>
@@ -102,6 +114,9 @@ async function look(url, pattern, picture, width, action) {
 			text: document.querySelector('main').innerText,
 			url: location.href,
 			blocker: document.querySelector('.blocker[open]')?.innerText,
+			plans: [...document.querySelectorAll('.plan')].map(plan => ({ text: plan.innerText, x: plan.offsetLeft })),
+			selected: String(getSelection()),
+			markup: document.querySelectorAll('main :is(img, script, u)').length,
 			too_wide: document.documentElement.scrollWidth > innerWidth,
 			first_paint_ms: Math.round((await painted).startTime),
 			drawn_ms: await new Promise(done => requestAnimationFrame(() => setTimeout(() => done(window.drawn_ms)))),

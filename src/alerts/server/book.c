@@ -20,6 +20,7 @@
 #include "utils/memutils.h"
 
 #define RULE_ALERTS_MAX 1000 /* of one rule, with those that are kept firing */
+#define STATEMENT_MARKER "queryid="
 
 static HTAB *book = NULL; /* NULL = forgotten */
 static MemoryContext memory = NULL;
@@ -560,6 +561,25 @@ begin_notification(HaBookPage *page, const HaAlertEntry *entry, const char *kind
 	return json;
 }
 
+/* The link to the statement's view needs labels that do not identify the alert, and so are not sent. */
+static void
+add_statement(StringInfo json, const HaAlertEntry *entry)
+{
+	const char *id = ha_book_label(entry, "queryid");
+	const char *statement = ha_book_label(entry, "statement");
+	const char *database = ha_book_label(entry, "database");
+	const char *digits;
+
+	if (id[0] == '\0' && strncmp(statement, STATEMENT_MARKER, strlen(STATEMENT_MARKER)) == 0)
+		id = statement + strlen(STATEMENT_MARKER);
+	digits = id + (id[0] == '-');
+	if (digits[0] == '\0' || digits[strspn(digits, "0123456789")] != '\0')
+		return;
+	ha_book_json(json, "queryid", id);
+	if (strcmp(database, "-") != 0)
+		ha_book_json(json, "database", database);
+}
+
 /* A channel may have its own language. */
 static void
 add_words(StringInfo json, const HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule, HaLanguage language)
@@ -606,6 +626,7 @@ ha_book_page_notification(HaBookPage *page, const HaAlertEntry *entry, const HaR
 		ha_book_json(json, "remedy", ha_finding_remedy(rule, &entry->finding, page->node));
 	add_number(json, "starts_us", entry->alert.starts_us);
 	add_labels(json, &entry->finding, rule);
+	add_statement(json, entry);
 	add_words(json, page, entry, rule, HA_LANGUAGE_EN);
 	appendStringInfoString(json, ",\"zh\":{");
 	add_words(json, page, entry, rule, HA_LANGUAGE_ZH);

@@ -22,6 +22,7 @@
 #include "notify/feishu.h"
 #include "notify/message.h"
 #include "notify/notifier.h"
+#include "notify/pure/link.h"
 #include "common/pure/text.h"
 #include "status/pure/members.h"
 
@@ -162,6 +163,7 @@ fill_in(HaNotificationBatch *batch, const HaNotifierRequest *request, const HaCa
 		snprintf(reason, size, "could not parse the message: %s", why);
 		return false;
 	}
+	ha_link_batch(batch, request->page, context->wall_us);
 	memcpy(batch->channel, request->channel, sizeof(batch->channel));
 	memcpy(batch->cluster, request->cluster, sizeof(batch->cluster));
 	ha_members_label(context->config, context->sender, batch->sender, sizeof(batch->sender));

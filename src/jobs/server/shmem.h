@@ -19,6 +19,7 @@ typedef enum HaJobClient
 	HA_JOB_METRICS,
 	HA_JOB_SIZES,
 	HA_JOB_DUTIES,
+	HA_JOB_UPKEEP,
 	HA_JOB_CLIENT_COUNT
 } HaJobClient;
 

@@ -159,6 +159,19 @@ ha_card_keep_exact(HaCard *card, const char *altered)
 			snprintf(field->value, sizeof(field->value), "%s", instead[card->language]);
 }
 
+uint32_t
+ha_card_links(const HaCard *card, HaCardLink link[HA_CARD_LINKS_MAX])
+{
+	bool chinese = card->language == HA_LANGUAGE_ZH;
+	uint32_t count = 0;
+
+	if (card->link[0] != '\0')
+		link[count++] = (HaCardLink){chinese ? "查看详情" : "Details", card->link};
+	if (card->runbook[0] != '\0')
+		link[count++] = (HaCardLink){chinese ? "处理手册" : "Runbook", card->runbook};
+	return count;
+}
+
 /* ---- As a plain text ---- */
 
 static void
@@ -186,6 +199,7 @@ void
 ha_card_text(const HaCard *card, uint32_t lines, char *bytes, size_t size)
 {
 	HaText text = ha_text(bytes, size);
+	HaCardLink link[HA_CARD_LINKS_MAX];
 	char more[96];
 
 	add_line(&text, card->title);
@@ -201,7 +215,11 @@ ha_card_text(const HaCard *card, uint32_t lines, char *bytes, size_t size)
 		ha_text_add(&text, ": ");
 		ha_text_add_harmless(&text, card->field[i].value, false);
 	}
-	add_line(&text, card->link);
+	for (uint32_t i = 0, count = ha_card_links(card, link); i < count; i++)
+	{
+		add_line(&text, link[i].label);
+		ha_text_format(&text, ": %s", link[i].url);
+	}
 	add_line(&text, card->note);
 }
 

@@ -43,7 +43,8 @@ typedef struct HaCard
 	char line[HA_NOTIFICATIONS_MAX][HA_CARD_LINE_SIZE];
 	uint32_t more; /* further alerts without a line, see haops.alerts */
 	HaLanguage language;
-	char link[256]; /* https address, empty = none */
+	char runbook[256]; /* the rule's own address, empty = none */
+	char link[HA_NOTIFICATION_LINK_SIZE]; /* to the status page, empty = none */
 	bool calls;		/* a critical alert or event begins: people are mentioned */
 	char note[240]; /* small print: id and sender */
 } HaCard;
@@ -62,6 +63,16 @@ extern void ha_card_make(HaCard *card, const HaClusterEvent *event, const HaCard
 
 /* The card of a batch of notifications: facts for a single one, else a line for each. */
 extern void ha_card_of_batch(HaCard *card, const HaNotificationBatch *batch, const HaCardContext *context);
+
+typedef struct HaCardLink
+{
+	const char *label;
+	const char *url;
+} HaCardLink;
+
+/* Returns how many links the card has. That to the status page comes first. */
+#define HA_CARD_LINKS_MAX 2
+extern uint32_t ha_card_links(const HaCard *card, HaCardLink link[HA_CARD_LINKS_MAX]);
 
 /* "... and 3 more alerts: see haops.alerts"; empty for 0. */
 extern void ha_card_more(const HaCard *card, uint32_t more, char *text, size_t size);

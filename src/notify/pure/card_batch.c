@@ -153,12 +153,13 @@ add_advice(HaCard *card, const HaNotification *alert)
 			strstr(alert->description, alert->label[i].value) == NULL)
 			add_label(card, &alert->label[i]);
 	}
+	memcpy(card->link, alert->link, sizeof(card->link));
 	if (over)
 		return;
 	ha_card_add_remedy(card, alert->remedy);
 	if (alert->kind < HA_NOTIFICATION_EVENT)
 		add_silence(card, alert);
-	snprintf(card->link, sizeof(card->link), "%s", alert->page);
+	snprintf(card->runbook, sizeof(card->runbook), "%s", alert->page);
 }
 
 /* ---- Several ---- */

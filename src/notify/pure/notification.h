@@ -27,6 +27,7 @@ typedef enum HaNotificationKind
 #define HA_LABELS_MAX 20
 #define HA_NOTIFICATION_ID_SIZE 32
 #define HA_NOTIFICATION_NAME_SIZE 64
+#define HA_NOTIFICATION_LINK_SIZE 400
 
 typedef struct HaNotificationLabel
 {
@@ -49,6 +50,9 @@ typedef struct HaNotification
 	char page[256];	   /* address of a page about the rule, empty = none */
 	int64_t starts_us; /* when the condition began */
 	int64_t ends_us;   /* 0 = it has not ended */
+	char queryid[24];  /* of the statement that it is about, empty = none */
+	char database[128]; /* of that statement, empty = any */
+	char link[HA_NOTIFICATION_LINK_SIZE]; /* to the status page (link.h), empty = none */
 	uint32_t label_count;
 	HaNotificationLabel label[HA_LABELS_MAX];
 	uint32_t ended_count; /* HA_NOTIFICATION_EVENT: the troubles that it ends */

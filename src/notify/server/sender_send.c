@@ -11,6 +11,7 @@
 #include "notify/server/guc_sender.h"
 #include "notify/server/notifier.h"
 #include "runtime/server/shmem.h"
+#include "web/server/web.h"
 
 #define US_PER_S INT64CONST(1000000)
 
@@ -120,6 +121,7 @@ fill_in(const HaSenderChannel *channel, HaNotifierWork work, const HaSenderTurn 
 	request.utc_offset_s = utc_offset_s(turn->wall_us);
 	request.has_config = turn->status->has_config;
 	request.config = turn->status->config;
+	strlcpy(request.page, work == HA_NOTIFIER_ALERTS ? ha_web_page_address(turn->status) : "", sizeof(request.page));
 	request.event_count = work == HA_NOTIFIER_EVENTS ? channel->event_count : 0;
 	memcpy(request.event, channel->event, sizeof(HaClusterEvent) * request.event_count);
 	request.json = work == HA_NOTIFIER_ALERTS ? channel->outgoing->json : NULL;

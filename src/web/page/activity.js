@@ -1,8 +1,8 @@
 /*
- * activity.js: the stored history: its charts, and the waits, statements and blockers of a period.
+ * activity.js: the stored history: its charts, and the frame for the lists of a period.
  */
-/* global h, W, now, past, feeds, parameter, navigate, setRange, isoTime, rangeControls, chart */
-/* global bar, bold, clean, code, few, local, moment, short, span */
+/* global h, W, past, feeds, parameter, navigate, setRange, isoTime, rangeControls, chart, rankings */
+/* global clean, moment, short, span */
 'use strict';
 
 /** @typedef {object} Activity An answer of activity.json; see docs/reference/http.md. */
@@ -56,10 +56,10 @@ function charts(answer) {
 			id: 'sessions',
 			title: W.sessions,
 			series: BANDS.map(([key, color]) => ({ color, values: load.sessions[key] })),
-			leaders: (past?.leaders || [])
+			marks: (past?.leaders || [])
 				.slice(1)
 				.filter(([, name]) => name)
-				.map(([s, name]) => [s * 1000, clean(name)]),
+				.map(([s, name]) => [s * 1000, W.newLeader(clean(name))]),
 		}),
 		h(
 			'div',
@@ -73,126 +73,23 @@ function charts(answer) {
 			{ key: 'charts', class: 'charts' },
 			line('tps', load.tps),
 			line('connections', load.connections),
-			now.members.length > 1 &&
-				past &&
-				line('lag', past.lag_ms, {
-					source: past,
-					from: past.from * 1000,
-					step: past.step * 1000,
-					gaps: [[common.range[0], past.from * 1000]],
-					text: span,
-				}),
+			errorChart(common, load),
+			load.lag_ms.some(value => value != null) && line('lag', load.lag_ms, { text: span }),
 		),
 	];
 }
 
 /**
- * One line, which opens to the whole text.
- * @param {{query: ?string, id: ?string, db: ?string, user: ?string, app?: ?string, partial?: boolean}} row
+ * Errors that were only counted are stacked in grey on the others.
+ * @param {object} common The properties that the charts of a view share.
+ * @param {object} load The `chart` of an answer.
  */
-function statementText(row) {
-	return h(
-		'details',
-		{ class: 'query grow' },
-		h(
-			'summary',
-			null,
-			code(clean(row.query || row.id || W.noText)),
-			h('small', null, dotted(row.db, row.user, row.app, row.partial && W.partial)),
-		),
-		row.id && h('small', null, `queryid ${row.id}`),
-	);
-}
-
-/** @param {object} row An element of `blockers`. */
-function blocker(row) {
-	const session = row.pid ? `pid ${row.pid}` : W.prepared;
-	const waiter = w =>
-		h(
-			'li',
-			null,
-			h('small', null, dotted(w.app, w.user, local(w, 'on'), W.waited(span(w.waited_ms)))),
-			w.query && code(clean(w.query)),
-		);
-	return h(
-		'li',
-		{ key: row.id },
-		h(
-			'details',
-			{ class: 'blocker' },
-			h(
-				'summary',
-				{ class: 'line' },
-				h(
-					'span',
-					{ class: 'grow' },
-					bold(row.app || row.user || session),
-					' ',
-					h('small', { class: 'more' }, dotted(row.db, local(row, 'on'))),
-				),
-				h('small', null, W.heldUp(row.held_up, span(row.to - row.from))),
-			),
-			h(
-				'small',
-				null,
-				dotted(
-					periodText(row.from, row.to),
-					row.member,
-					session,
-					row.gid,
-					row.user,
-					row.client,
-					row.state,
-					row.mode,
-				),
-			),
-			row.query && code(clean(row.query)),
-			h('ul', null, row.waiters.map(waiter)),
-		),
-	);
-}
-
-/** @param {Activity} answer */
-function rankings(answer) {
-	const sampled = answer.chart.tps.some(value => value != null);
-	const ranking = (id, rows, empty) =>
-		h(
-			'div',
-			{ id, class: 'rows' },
-			h('h3', null, W.ranking[id]),
-			rows.length ? h('ul', null, rows) : h('p', { class: 'soft' }, sampled ? empty : W.noSamples),
-		);
-	const share = (row, key, label) =>
-		h(
-			'li',
-			{ key },
-			h(
-				'div',
-				{ class: 'line' },
-				label,
-				h('small', null, span(row.seconds * 1000)),
-				h('b', null, W.percent(few(row.share * 100))),
-			),
-			bar(row.share, row.type === 'Lock' ? 'critical' : 'lead'),
-		);
-	const wait = row => dotted(row.type, row.event !== row.type && row.event);
-	return h(
-		'div',
-		{ key: 'rankings', class: 'rankings' },
-		ranking('blockers', answer.blockers.map(blocker), W.noBlockers),
-		ranking(
-			'waits',
-			answer.waits.map(row => share(row, wait(row), h('span', { class: 'grow' }, wait(row)))),
-			W.noSessions,
-		),
-		ranking(
-			'active',
-			answer.active.map((row, i) =>
-				share(row, dotted(row.id || row.query || `#${i}`, row.db, row.user, row.app), statementText(row)),
-			),
-			W.noSessions,
-		),
-	);
+function errorChart(common, load) {
+	const series = [
+		{ color: 'c', values: load.errors },
+		{ color: 'd', values: load.errors_only_counted },
+	];
+	return chart({ ...common, from: load.from, step: load.step, id: 'error-rate', title: W.errorRate, series });
 }
 
 /** @returns {Activity|undefined} That of the picked period, or else of the range. */
@@ -210,8 +107,8 @@ function periodDetails(answer) {
 			picked && answer.chart && h('button', { onclick: zoom }, W.zoom),
 			picked && h('button', { onclick: () => navigate({ pick: null }) }, W.unpick),
 		),
-		answer.error ? periodError(answer) : rankings(answer),
 		answer.trusted === false && h('p', { key: 'hint', class: 'rows soft' }, W.needsPassword()),
+		answer.error ? periodError(answer) : rankings(answer),
 	];
 }
 
@@ -231,43 +128,5 @@ window.activity = () => {
 			rangeControls(answer?.chart ? shownRange(answer) : []),
 		),
 		answer && (answer.error ? periodError(answer) : [charts(answer), periodDetails(focused())]),
-	);
-};
-
-window.statements = () => {
-	const answer = focused();
-	if (!answer?.statements) return null;
-	const sampled = answer.statements_period[0] > 0;
-	const row = (s, i) =>
-		h(
-			'tr',
-			{ key: dotted(s.id || `#${i}`, s.db, s.user) },
-			h('td', null, statementText(s), bar(s.share, 'lead')),
-			h('td', null, span(s.mean_ms)),
-			h('td', null, short(s.calls_s)),
-			h('td', null, W.percent(Math.round(s.share * 100))),
-		);
-	const titles = [W.statement, W.mean, W.calls, W.share].map(title => h('th', { scope: 'col' }, title));
-	return h(
-		'section',
-		{ key: 'statements', class: 'panel' },
-		h(
-			'div',
-			{ class: 'head' },
-			h('h2', null, W.statements),
-			sampled && h('small', null, periodText(...answer.statements_period)),
-		),
-		answer.statements.length
-			? h(
-					'div',
-					{ class: 'table' },
-					h(
-						'table',
-						null,
-						h('thead', null, h('tr', null, titles)),
-						h('tbody', null, answer.statements.map(row)),
-					),
-				)
-			: h('p', { class: 'rows soft' }, sampled ? W.noneFinished : W.noStatements),
 	);
 };

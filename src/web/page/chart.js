@@ -14,8 +14,10 @@
  * @property {number} step
  * @property {{color: string, values: (number|null)[]}[]} series Several are stacked.
  * @property {(value: number) => string} text
+ * @property {number} [least] The axis reaches at least this value; the default is 1.
+ * @property {string} [none] What a missing value means, if it is no gap.
+ * @property {[number, string][]} [marks] Events, with their labels.
  * @property {[number, number][]} [gaps]
- * @property {[number, string][]} [leaders] Changes of leader.
  * @property {[number, number]|null} [picked]
  * @property {(from: number, to: number) => void} onpick
  */
@@ -41,7 +43,7 @@ function stacked(spec) {
 }
 
 /**
- * Paints the gaps, the picked period and the changes of leader.
+ * Paints the gaps, the picked period and the marks.
  * @param {uPlot} plot
  * @param {Chart} spec
  */
@@ -61,8 +63,8 @@ function annotate(plot, spec) {
 	if (spec.picked) shade(spec.picked, 'lead', 0.16);
 	Object.assign(ctx, { globalCompositeOperation: 'source-over', textAlign: 'right', textBaseline: 'top' });
 	let free = bbox.left;
-	for (const [time, name] of spec.leaders || []) {
-		const label = `${W.newLeader(name)} `;
+	for (const [time, words] of spec.marks || []) {
+		const label = `${words} `;
 		shade([time, time], 'lead', 1);
 		if (x(time) - ctx.measureText(label).width > free) ctx.fillText(label, x(time), bbox.top);
 		free = Math.max(free, x(time));
@@ -118,7 +120,7 @@ function createPlot(node) {
 		ms: 1,
 		legend: { show: false },
 		cursor: { y: false, points: { show: false }, drag: { setScale: false, dist: SNAP_PX } },
-		scales: { x: { range: () => node.spec.range }, y: { range: (plot, min, max) => [0, Math.max(max, 1) * 1.15] } },
+		scales: { x: { range: () => node.spec.range }, y: { range: (plot, min, max) => [0, Math.max(max, node.spec.least ?? 1) * 1.15] } },
 		axes: [
 			{
 				...axis,
@@ -153,7 +155,7 @@ function createPlot(node) {
  * @param {Chart} spec
  */
 function updatePlot(node, spec) {
-	const look = [lang, document.documentElement.dataset.theme, spec.range, spec.picked, spec.leaders].join();
+	const look = [lang, document.documentElement.dataset.theme, spec.range, spec.picked, spec.marks].join();
 	if (node.spec?.source === spec.source && node.look === look) return;
 	Object.assign(node, { spec, look });
 	node.plot ??= createPlot(node);
@@ -186,7 +188,7 @@ window.chart = spec => {
 	const value = hovered ? total[index(hovered)] : known.length ? Math.max(...known) : null;
 	const text =
 		value == null
-			? W.gap
+			? (spec.none ?? W.gap)
 			: hovered
 				? `${moment(spec.from + index(hovered) * spec.step)} · ${spec.text(value)}`
 				: W.top(spec.text(value));

@@ -82,6 +82,24 @@ function header(stale) {
 	];
 }
 
+/** @param {object} f The result of frame(). */
+function overview(f) {
+	return [
+		statementRefusal(),
+		alerts(),
+		members(f),
+		activity(),
+		statements(),
+		upkeep(),
+		h(
+			'div',
+			{ key: 'columns', class: 'columns' },
+			h('div', { class: 'stack' }, changes()),
+			h('div', { class: 'stack' }, work(), capacity()),
+		),
+	];
+}
+
 function show() {
 	if (!now) return;
 	W = WORDS[lang];
@@ -99,16 +117,7 @@ function show() {
 			'',
 			null,
 			top,
-			alerts(),
-			members(f),
-			activity(),
-			statements(),
-			h(
-				'div',
-				{ key: 'columns', class: 'columns' },
-				h('div', { class: 'stack' }, changes()),
-				h('div', { class: 'stack' }, work(), capacity()),
-			),
+			showsStatement() ? statementView() : overview(f),
 			h(
 				'footer',
 				{ key: 'foot' },

@@ -91,6 +91,7 @@ function alerts() {
 			h('strong', null, clean(a.text), a.db && h('small', null, ' · ', clean(a.db))),
 			h('span', { class: 'since' }, a.since && W.since(span(Math.max(0, now.at - a.since)))),
 			a.help && h('p', null, clean(a.help)),
+			a.statement && h('p', null, viewLink({ statement: a.statement, database: a.database }, W.openStatement)),
 		);
 	const shown = rows.length > 5 ? 4 : 5;
 	return h(

@@ -1,5 +1,5 @@
 /*
- * period.js: the range and the picked period, which live in the URL, and their documents.
+ * period.js: the range, the picked period and the open statement, which live in the URL, and their documents.
  */
 /* global h, W, ask, show, span, clean */
 'use strict';
@@ -10,6 +10,7 @@
  * @property {object} [answer] While `stale`, that of the query before.
  * @property {boolean} [stale]
  * @property {number} [due]
+ * @property {?string} [statement] The one that it is about.
  */
 
 const PRESETS = { '15min': 900e3, '1h': 3600e3, '6h': 21600e3, '24h': 86400e3, '7d': 604800e3 };
@@ -41,19 +42,45 @@ async function refresh(feed, parameters) {
 
 function refreshPeriods() {
 	const [from, to, last, member, pick] = ['from', 'to', 'last', 'member', 'pick'].map(parameter);
-	refresh(feeds.range, { from, to, last, member });
-	if (pick) refresh(feeds.pick, { from: pick.split('/')[0], to: pick.split('/')[1] ?? '', member });
+	const [statement, database] = ['statement', 'database'].map(parameter);
+	if (feeds.range.statement !== statement) feeds.range = { statement };
+	refresh(feeds.range, { from, to, last, member, statement, database });
+	if (pick && !showsStatement())
+		refresh(feeds.pick, { from: pick.split('/')[0], to: pick.split('/')[1] ?? '', member });
 	else feeds.pick = {};
 }
 
+/** Without a password, the server answers as if no statement was asked for. */
+const showsStatement = () => parameter('statement') != null && feeds.range.answer?.trusted !== false;
+
 /** @param {Object<string, string|null>} changes An empty value removes the parameter. */
-function navigate(changes) {
+function addressWith(changes) {
 	const parameters = new URLSearchParams(location.search);
 	for (const [name, value] of Object.entries(changes))
 		if (value) parameters.set(name, value);
 		else parameters.delete(name);
-	history.pushState(null, '', `?${String(parameters).replace(/%3A|%2F/g, decodeURIComponent)}`);
+	return `?${String(parameters).replace(/%3A|%2F/g, decodeURIComponent)}`;
+}
+
+/** @param {Object<string, string|null>} changes */
+function navigate(changes) {
+	history.pushState(null, '', addressWith(changes));
 	window.onpopstate();
+}
+
+/**
+ * A link to another view. A click with a modifier key is left to the browser.
+ * @param {Object<string, string|null>} changes
+ * @param {...*} kids
+ */
+function viewLink(changes, ...kids) {
+	const onclick = event => {
+		if (event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+		event.preventDefault();
+		navigate(changes);
+		scrollTo(0, 0);
+	};
+	return h('a', { href: addressWith(changes), onclick }, kids);
 }
 
 window.onpopstate = () => {
@@ -126,4 +153,4 @@ function rangeControls(range) {
 	);
 }
 
-Object.assign(window, { rangeControls });
+Object.assign(window, { rangeControls, viewLink });

@@ -27,6 +27,7 @@ typedef enum HaSampleId
 	HA_SAMPLE_FINDINGS,
 	HA_SAMPLE_WATCHED,
 	HA_SAMPLE_LOCK_TREE,
+	HA_SAMPLE_UPKEEP,
 	HA_SAMPLE_SIZE,
 	HA_SAMPLE_TABLES,
 	HA_SAMPLE_INDEXES,
@@ -43,7 +44,8 @@ typedef enum HaColumnKind
 	HA_COLUMN_GAUGE,
 	HA_COLUMN_COUNTER,
 	HA_COLUMN_UNTYPED,
-	HA_COLUMN_PAGE /* no metric */
+	HA_COLUMN_PAGE, /* no metric */
+	HA_COLUMN_WORDS /* the same, for the words of an alert, which refer to statements by their ids */
 } HaColumnKind;
 
 typedef struct HaColumn
@@ -71,8 +73,11 @@ extern const HaSampling ha_sampling[HA_SAMPLE_COUNT];
 
 #define HA_SAMPLING_QUERY_SIZE 8192
 
-/* Needs the rights of pg_monitor, and the search path pg_catalog. Waits for no lock on a user's table. */
-extern void ha_sampling_query(const HaSampling *sampling, int major, HaText *text);
+/*
+ * Needs the rights of pg_monitor, and the search path pg_catalog. Waits for no lock on a user's table. Only a catalog
+ * of version 1.2 or later can put statements into words; `with_statements` says that it is one.
+ */
+extern void ha_sampling_query(const HaSampling *sampling, int major, bool with_statements, HaText *text);
 
 /* The cell of a row of that sample, by its column's name. */
 extern const char *ha_sampling_cell(HaSampleId id, const HaSheetRow *row, const char *name);

@@ -9,6 +9,7 @@
 #define COUNTER(name, expression, help) {HA_COLUMN_COUNTER, name, expression, help}
 #define UNTYPED(name, expression, help) {HA_COLUMN_UNTYPED, name, expression, help}
 #define PAGE(name, expression) {HA_COLUMN_PAGE, name, expression, NULL}
+#define WORDS(name, expression) {HA_COLUMN_WORDS, name, expression, NULL}
 #define COLUMNS(...) (const HaColumn[]){__VA_ARGS__, {HA_COLUMN_PAGE, NULL, NULL, NULL}}
 
 /* The column of a view, under the view's name. */
@@ -186,8 +187,12 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 [HA_SAMPLE_ALERT_LIST] = {"alert_list", 5, COLUMNS(
 	PAGE("id", "alert_id"), PAGE("level", "severity"), PAGE("since", "extract(epoch FROM starts_at)"),
 	PAGE("rule", "rule"), PAGE("summary", "summary"), PAGE("description", "description"),
-	PAGE("summary_zh", "SELECT to_jsonb(e) ->> 'summary_zh' FROM haops_internal.alert e WHERE e.alert_id = a.alert_id"),
-	PAGE("description_zh",
+	PAGE("database", "labels ->> 'database'"),
+	PAGE("statement",
+		 "substring(coalesce('queryid=' || (labels ->> 'queryid'), labels ->> 'statement') FROM '^queryid=(-?[0-9]+)$')"),
+	WORDS("summary_zh",
+		 "SELECT to_jsonb(e) ->> 'summary_zh' FROM haops_internal.alert e WHERE e.alert_id = a.alert_id"),
+	WORDS("description_zh",
 		 "CASE WHEN current_setting('pg_haops.language') = 'zh' THEN a.description ELSE coalesce("
 		 "(SELECT coalesce(r.description_zh, r.description) FROM ONLY haops.alert_rule r"
 		 " WHERE r.name = a.rule AND coalesce(r.description_zh, r.description) !~ '[{}]'),"
@@ -199,8 +204,8 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 /* Pending alerts too. to_jsonb() reads the columns that the 1.0 catalog lacks. */
 [HA_SAMPLE_FINDINGS] = {"findings", 5, COLUMNS(
 	PAGE("id", "alert_id"), PAGE("level", "severity"), PAGE("database", "labels ->> 'database'"), PAGE("rule", "rule"),
-	PAGE("summary", "coalesce(to_jsonb(a) ->> 'summary_en', summary)"),
-	PAGE("summary_zh", "coalesce(to_jsonb(a) ->> 'summary_zh', summary)"),
+	WORDS("summary", "coalesce(to_jsonb(a) ->> 'summary_en', summary)"),
+	WORDS("summary_zh", "coalesce(to_jsonb(a) ->> 'summary_zh', summary)"),
 	PAGE("since", "extract(epoch FROM starts_at)"), PAGE("fired", "fired_at IS NOT NULL")),
 	"haops_internal.alert a WHERE ended_at IS NULL AND suppressed_by IS NULL AND severity <> 'info'"
 	" AND (fired_at IS NOT NULL OR unknown_since IS NULL) AND (rule IN ('subscription_failing', 'collation_version')"
@@ -226,6 +231,12 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	" WHERE place <= 8 AND (oldest < clock_timestamp() - interval '1 s'"
 	" OR root IN (SELECT pid FROM pg_stat_get_activity(NULL) WHERE xact_start < now() - interval '5 s'))"
 	" ORDER BY position LIMIT 24", NULL},
+
+/* Jobs find these rows far less often (web/server/upkeep.h). */
+[HA_SAMPLE_UPKEEP] = {"upkeep", 60, COLUMNS(
+	PAGE("kind", NULL), PAGE("count", NULL), PAGE("database", NULL), PAGE("object", NULL), PAGE("table", NULL),
+	PAGE("detail", NULL), PAGE("bytes", NULL)),
+	NULL, NULL},
 
 [HA_SAMPLE_SIZE] = {"size", 60, COLUMNS(
 	LABEL("datname", "datname"),

@@ -14,9 +14,11 @@
 #include "mb/pg_wchar.h"
 #include "pgtools/schema.h"
 #include "replication/server/lagring.h"
+#include "runtime/server/catalog_version.h"
 #include "runtime/server/encoding.h"
 #include "runtime/server/monitor_query.h"
 #include "utils/lsyscache.h" /* get_database_name(), since 19 */
+#include "utils/plancache.h"
 #include "utils/snapmgr.h"
 #include "utils/timeout.h"
 
@@ -33,6 +35,22 @@ to_utf8(const char *cell)
 																ha_encoding_to_utf8(cell, MyDatabaseId);
 }
 
+static const char *
+text_of(SPIPlanPtr plan)
+{
+	return ((const CachedPlanSource *) linitial(SPI_plan_get_plan_sources(plan)))->query_string;
+}
+
+static bool
+has_words(const HaSampling *sampling)
+{
+	const HaColumn *column = sampling->column;
+
+	while (column->name != NULL && column->kind != HA_COLUMN_WORDS)
+		column++;
+	return column->name != NULL;
+}
+
 static void
 read_rows(const char *query, bool names_objects, int top, SPIPlanPtr *kept, HaSheet *sheet)
 {
@@ -41,6 +59,11 @@ read_rows(const char *query, bool names_objects, int top, SPIPlanPtr *kept, HaSh
 	Datum value[] = {Int32GetDatum(top), Float8GetDatum(lag_s)};
 
 	SPI_connect();
+	if (*kept != NULL && strcmp(text_of(*kept), query) != 0) /* The extension was updated. */
+	{
+		SPI_freeplan(*kept);
+		*kept = NULL;
+	}
 	if (*kept == NULL)
 	{
 		SPIPlanPtr plan = SPI_prepare_cursor(query, lengthof(type), type, CURSOR_OPT_GENERIC_PLAN);
@@ -70,11 +93,12 @@ ha_sheet_query(HaSampleId id, int top, SPIPlanPtr *plan, HaSheet *sheet)
 	HaText query = ha_text(palloc(HA_SAMPLING_QUERY_SIZE), HA_SAMPLING_QUERY_SIZE);
 	bool ours;
 
-	ha_sampling_query(&ha_sampling[id], PG_MAJORVERSION_NUM, &query);
-	ours = ha_schema_is_used(query.bytes);
 	ha_monitor_begin();
 	enable_timeout_after(STATEMENT_TIMEOUT, LIMIT_MS);
 	PushActiveSnapshot(GetTransactionSnapshot());
+	ha_sampling_query(&ha_sampling[id], PG_MAJORVERSION_NUM,
+					  has_words(&ha_sampling[id]) && !ha_catalog_is_older_than("1.2"), &query);
+	ours = ha_schema_is_used(query.bytes);
 	if (ours && !OidIsValid(get_extension_oid("pg_haops", true)))
 		ha_sheet_begin(sheet, 1);
 	else

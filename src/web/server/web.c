@@ -3,6 +3,8 @@
  */
 #include "runtime/server/compat.h"
 
+#include <unistd.h>
+
 #include "web/server/web.h"
 
 #include "access/xlog.h"
@@ -91,24 +93,47 @@ ha_web_wants_samples(void)
 	return (settings.parts & (HA_WEB_METRICS | HA_WEB_PAGE)) != 0;
 }
 
+bool
+ha_web_serves_page(void)
+{
+	static HaWebSettings settings;
+
+	read_settings(&settings);
+	return (settings.parts & HA_WEB_PAGE) != 0;
+}
+
+const char *
+ha_web_page_address(const HaStatus *status)
+{
+	static HaWebSettings settings;
+	const HaMember *self = status->has_config ? ha_config_member(&status->config, status->id) : NULL;
+	const char *host = settings.host;
+	char machine[HA_HOST_SIZE + 1] = "";
+
+	read_settings(&settings);
+	if ((settings.parts & HA_WEB_PAGE) == 0)
+		return "";
+	if (ha_address_is_any(host) && self != NULL)
+		host = self->sql_host;
+	else if (ha_address_is_any(host))
+	{
+		if (gethostname(machine, sizeof(machine)) != 0 || !ha_address_is_name(machine))
+			return "";
+		host = machine;
+	}
+	return psprintf(strchr(host, ':') != NULL ? "http%s://[%s]:%u" : "http%s://%s:%u",
+					settings.cert_file[0] != '\0' ? "s" : "", host, settings.port);
+}
+
 void
 ha_web_announce(const HaStatus *status, HaEventLog log, HaNow now)
 {
-	static HaWebSettings settings;
 	static HaUs again_us;
-	const HaMember *self = status->has_config ? ha_config_member(&status->config, status->id) : NULL;
-	const char *page = "";
+	const char *page;
 
-	if (self == NULL || now.mono_us < again_us)
+	if (!status->has_config || ha_config_member(&status->config, status->id) == NULL || now.mono_us < again_us)
 		return;
-	read_settings(&settings);
-	if (settings.parts & HA_WEB_PAGE)
-	{
-		const char *host = ha_address_is_any(settings.host) ? self->sql_host : settings.host;
-
-		page = psprintf(strchr(host, ':') != NULL ? "http%s://[%s]:%u" : "http%s://%s:%u",
-						settings.cert_file[0] != '\0' ? "s" : "", host, settings.port);
-	}
+	page = ha_web_page_address(status);
 	if (strcmp(ha_members_page(log, status->id).text, page) == 0)
 		return;
 	again_us = now.mono_us + ANNOUNCE_AGAIN_US;

@@ -19,6 +19,10 @@ extern int ha_web_serve(HaNow now);
 /* Of the same: tells the members by an event where this one's page is, whenever their log does not say so. */
 extern void ha_web_announce(const HaStatus *status, HaEventLog log, HaNow now);
 
+/* Where people find this server's page, such as "https://db1:8008"; empty if it serves none. May be palloc'd. */
+extern const char *ha_web_page_address(const HaStatus *status);
+extern bool ha_web_serves_page(void);
+
 /* Is anything served that needs the sampler? */
 extern bool ha_web_wants_samples(void);
 

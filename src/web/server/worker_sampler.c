@@ -20,6 +20,7 @@
 #include "web/server/database_sheets.h"
 #include "web/server/sheet_query.h"
 #include "web/server/shmem.h"
+#include "web/server/upkeep.h"
 #include "web/server/web.h"
 #include "web/server/web_board.h"
 #include "storage/ipc.h"
@@ -78,6 +79,8 @@ take(HaSampleId id)
 		ha_sampler_load_callback(&sample->sheet);
 	else if (id == HA_SAMPLE_WATCHED)
 		ha_database_sheets_watched(&sample->sheet);
+	else if (id == HA_SAMPLE_UPKEEP)
+		ha_upkeep_sheet(&sample->sheet);
 	else
 		ha_sheet_query(id, HA_SAMPLING_TOP, &sample->plan, &sample->sheet);
 	running = HA_SAMPLE_COUNT;
@@ -170,6 +173,8 @@ turn(void)
 		return record_history();
 	for (HaSampleId id = 0; promoted && id < HA_SAMPLE_COUNT; id++)
 		samples[id].due_us = ha_sampling[id].period_s < 60 ? 0 : samples[id].due_us;
+	if (ha_web_serves_page() && ha_upkeep_poll())
+		samples[HA_SAMPLE_UPKEEP].due_us = 0;
 	rests = may_rest();
 	for (HaSampleId id = 0; id < HA_SAMPLE_COUNT; id++)
 	{

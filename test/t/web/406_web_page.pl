@@ -1,7 +1,9 @@
 # The page in Chromium: of a cluster that is well, with alerts and hostile names, in a failover, with a member gone.
+# A card's link leads to the statement and its plans, also after the failover.
 use strict;
 use warnings;
 use utf8;
+use HaAlerts;
 use HaWeb;
 use JSON::PP;
 use MIME::Base64;
@@ -9,10 +11,13 @@ use Test::More;
 
 plan skip_all => 'no Playwright: test/setup monitoring' if !-d 'node_modules/playwright-core';
 my $pictures = $ENV{PG_HAOPS_PICTURES};
-HaOps::shorten(HISTORY_FLUSH => 1000) if !$pictures;
-my $cluster = HaWeb->new(nodes => 3, sync => 1, options => ($pictures ? "pg_haops.statements_interval = 10s\n" : '')
-	  . "cluster_name = 'shop'\npg_haops.hook_timeout = 60s\n"
-	  . "shared_preload_libraries = 'pg_haops, pg_stat_statements'");
+HaOps::shorten(UPKEEP => 60000, $pictures ? () : (HISTORY_FLUSH => 1000));
+my $story = HaAlerts->new(class => 'HaWeb', nodes => 3, sync => 1, receiver => { no_limits => 1 },
+	channels => { ops => 'feishu' },
+	options => "cluster_name = 'shop'\npg_haops.hook_timeout = 60s\npg_haops.statements_interval = 1s\n"
+	  . "pg_haops.health_interval = 1s\npg_haops.min_bloat_size = 1MB\npg_haops.min_index_size = 8kB\n"
+	  . "autovacuum = off\nshared_preload_libraries = 'pg_haops, pg_stat_statements'");
+my $cluster = $story->cluster;
 my $dir = $cluster->dir;
 local $ENV{HOME} = $dir;
 $HaOps::DEADLINE = 60;
@@ -20,17 +25,26 @@ $HaOps::DEADLINE = 60;
 sub look
 {
 	my ($name, $what, $pattern, $query, $width, $action) = @_;
+	my $folder = $pictures // $ENV{PG_HAOPS_SCREENSHOTS};    # The second takes them without a load, and without waiting.
 	my ($status, $out, $error) = $cluster->run('node', 'test/page/look.js',
 		'http://' . $cluster->web($name) . '/' . ($query // ''), $pattern,
-		$pictures && $what !~ / / ? "$pictures/$what.png" : '', $width // '', $action // ());
+		$folder && $what !~ / / ? "$folder/$what.png" : '', $width // '', $action // ());
 	my $seen = eval { decode_json($out) } // die "no answer from the browser: $error";
 
 	like($seen->{text}, qr/$pattern/s, "$what: it says so");
-	is("@{ $seen->{errors} }", '', "$what: nothing in the console");
+	is("@{ $seen->{errors} }" . ($seen->{markup} || ''), '', "$what: nothing in the console, and no name became markup");
 	ok(!$seen->{too_wide} && $seen->{bytes} <= 200_000,
 		"$what: it fits, has $seen->{bytes} bytes, is first painted after $seen->{first_paint_ms} ms, "
 		  . "with its figures after $seen->{drawn_ms} ms");
 	return $seen;
+}
+
+sub document
+{
+	my ($name, $path) = @_;
+
+	return decode_json(
+		$cluster->ask($name, $path, 'GET', Authorization => 'Basic ' . encode_base64('anna:secret', ''))->{content});
 }
 
 sub put { open(my $file, '>', $_[0]) or die $!; print $file $_[1]; chmod 0700, $_[0]; return }
@@ -41,9 +55,15 @@ put("$dir/opening", "#!/bin/sh\nexec flock $dir/held true\n");
 $cluster->set($_, "pg_haops.web_password_file = '$dir/passwords'\npg_haops.on_opening = '$dir/opening'")
   for $cluster->names;
 $cluster->until_code($_, '/now.json', 401) for $cluster->names;
-$cluster->sql('n1', 'CREATE EXTENSION pg_haops; CREATE EXTENSION pg_stat_statements;
-	UPDATE haops.alert_rule SET enabled = false; CREATE TABLE orders (i int)');
+$cluster->sql('n1', q{CREATE EXTENSION pg_stat_statements; CREATE TABLE orders (i int);
+	CREATE TABLE "<u>rental" AS SELECT g % 5000 AS customer, md5(g::text) AS note FROM generate_series(1, 60000) g;
+	CREATE INDEX good ON "<u>rental" (customer); CREATE TABLE log AS SELECT g AS i FROM generate_series(1, 60000) g;
+	DELETE FROM log WHERE i % 10 > 0; CREATE INDEX one ON log (i); CREATE INDEX two ON log (i)}, 'VACUUM ANALYZE');
 $cluster->run_ok('pg_haops', 'switchover', '--to', 'n2', '--data', $cluster->data('n1'));
+put("$dir/reader.sql", (qq{SELECT max(note) FROM "<u>rental" WHERE customer = 7;\n\\! sleep 0.1\n} x 20
+	  . "SELECT 1 / 0;\n") x 300);
+my $reader = $cluster->spawn('reader', 'env', 'PGAPPNAME=<u>till', qw(psql -Xq -d postgres -h), $dir, '-p',
+	$cluster->node('n2')->{port}, '-f', "$dir/reader.sql");
 if ($pictures)
 {
 	my @at = ('-h', $dir, '-p', $cluster->node('n2')->{port}, 'postgres');
@@ -53,6 +73,18 @@ if ($pictures)
 }
 look('n2', 'well', 'All is well.*n1 or n3 would take over without data loss.*Transactions.*Switchover from n1 to n2');
 look('n3', 'on a phone, in Chinese', 'n2.*n1.*n3', '?lang=zh&theme=dark', 390);
+
+$story->until_sql("SELECT sum(calls) > 10 FROM haops.statement_activity('-infinity', now() - interval '6 s')
+	WHERE query ~ 'max.note' AND EXISTS (SELECT FROM haops.plan_history() WHERE query ~ 'max.note')", 'a baseline');
+$story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '4 s', threshold = 0.5
+	WHERE name = 'statement_regression'", 'DROP INDEX good');
+my ($link) = @{ ($story->until_taken('feishu:ops', qr/times slower/, 1, 90))[0]{buttons} };
+my ($view) = $link =~ m{^http://\Q@{[ $cluster->web('n2') ]}\E/(\?from=.*&to=.*&statement=-?\d+&database=postgres)$};
+ok($view, "the card links to the statement on its sender's page: $link");
+my $alert = $cluster->until_true(sub { document('n2', '/now.json')->{alerts}[0] }, 'the page has the alert');
+like($alert->{text_zh}, qr/SELECT max\(note\)/, 'also in Chinese, an alert on the page has its statement');
+kill 'TERM', $reader;
+$story->sql('UPDATE haops.alert_rule SET enabled = false');
 
 my @session = map { $cluster->session('n2') } 1 .. 3;
 $session[0]->do("SET application_name = 'nightly-export'; BEGIN");
@@ -112,5 +144,26 @@ is($seen->{refusal}, 'The period must start before it ends.', 'a reversed period
 $seen = look($next, 'blocker_zh', 'nightly-export', '?lang=zh&last=15min', '', 'blocker');
 like($seen->{text}, qr/阻塞者.*$blocker/s, 'and so in Chinese');
 
+like(look($next, 'overview', 'Bloated tables.*public.log.*Redundant indexes.*covered by', '', 390)->{text},
+	qr/22012 division by zero.*<u>till.*Connections by application.*<u>till/s, 'errors and connections are listed');
+
+my $change = 'Advice.*CREATE INDEX.*No longer.*using good on "<u>rental".*DROP INDEX good.*generic plans';
+$seen = look($next, 'statement', $change, $view, '', 'statement');
+like($seen->{plans}[0]{text}, qr/Old plan.*Index Scan/s, 'the new leader has the old plan');
+like($seen->{plans}[1]{text}, qr/New plan.*Seq Scan on .*"<u>rental"/s, 'and the new one');
+cmp_ok($seen->{plans}[0]{x}, '<', $seen->{plans}[1]{x}, 'side by side');
+like($seen->{selected}, qr/^CREATE INDEX CONCURRENTLY .*\(customer\);\s*$/, 'the advice can be copied');
+$cluster->start('n2');
+$cluster->until_streaming('n2', $next);
+$cluster->until_code('n2', '/replica', 200);
+$seen = look('n2', 'statement_zh', 'CREATE INDEX.*DROP INDEX good.*Index Scan.*Seq Scan', "$view&lang=zh", 390);
+is($seen->{plans}[0]{x}, $seen->{plans}[1]{x}, "the card's own link works on the rejoined member; a phone stacks the plans");
+
+$cluster->set($next, "pg_haops.web_password_file = ''");
+$cluster->until_code($next, '/now.json', 200);
+$seen = look($next, 'without a password', 'only if this page has a password.*htpasswd.*22012', $view);
+unlike($seen->{text}, qr/\d{15}|max\(note|till|division|DROP/, 'the link then reveals nothing');
+
 undef $cluster;
+undef $story;
 done_testing();

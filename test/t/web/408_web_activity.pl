@@ -1,4 +1,5 @@
 # /activity.json: who sees what, bad periods, gaps and many readers. Findings of other databases on the page.
+# Errors, repeated blockers, and the view of a statement.
 use strict;
 use warnings;
 use HaWeb;
@@ -7,9 +8,10 @@ use JSON::PP;
 use MIME::Base64;
 use Test::More;
 
-HaOps::shorten(HISTORY_FLUSH => 1000);
+HaOps::shorten(HISTORY_FLUSH => 1000, UPKEEP => 6000);
 my $server = HaWeb->plain(
-	options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\npg_haops.statements_interval = 1s");
+	options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\npg_haops.statements_interval = 1s\n"
+	  . "pg_haops.min_index_size = 8kB\npg_haops.unused_index_after = 1s\npg_haops.indexes_interval = 1s");
 my $dir = $server->dir;
 
 sub until_document
@@ -42,6 +44,11 @@ in_shop(q{CREATE TABLE t (id serial); SELECT setval('t_id_seq', 2140000000)});
 $now = until_document('/now.json', 'a finding', sub { @{ $_->{findings} } });
 is("@{ $now->{verdict} }{qw(code level)} $now->{findings}[0]{db}", 'findings critical shop', 'so does a finding');
 
+in_shop($_) for 'CREATE TABLE u AS SELECT g % 9 AS a, g AS b FROM generate_series(1, 1000) g',
+  'CREATE INDEX one ON u (a); CREATE INDEX two ON u (a); CREATE INDEX idle ON u (b)';
+$locker->error('CREATE UNIQUE INDEX CONCURRENTLY broken ON u (a)');
+$server->session('n1')->error($_) for 'SELECT hidden / 0 FROM (SELECT 1 AS hidden) s', 'TABLE hidden';
+
 my @session = map { $server->session('n1') } 1 .. 4;
 $_->do("SET application_name = 'hidden'") for @session;
 $session[0]->do('BEGIN; LOCK orders');
@@ -61,7 +68,18 @@ is($activity->{chart}{gaps}[0][0], $activity->{chart}{from}, 'the time before th
 is_deeply(until_document("/activity.json?$_", $_, sub { 1 })->{blockers}, [], "no blockers with $_")
   for 'member=other', 'from=2020-01-01T00:00Z&to=2020-01-02T00:00Z';
 
+$activity = until_document('/activity.json', 'errors', sub { @{ $_->{errors} } >= 3 });
+is(join(' ', sort map { $_->{sqlstate} } @{ $activity->{errors} }), '22012 23505 42P01', 'a stranger gets the SQLSTATEs');
+unlike(encode_json($activity), qr/hidden|division|"(statement|app)":"/, 'but no message, statement or application');
+ok(scalar(grep { $_ } @{ $activity->{chart}{errors} }), 'the chart has the errors');
+my $id = $server->sql('n1', q{SELECT queryid FROM haops.statement_activity('-infinity', 'infinity')
+	WHERE query ~ 'AS hidden' AND query ~ 'pg_sleep'});
+my @guesses = map { until_document("/activity.json?statement=$_", 'a guess', sub { 1 }) } $id, 42;
+is_deeply([ map { [ sort keys %$_ ] } @guesses ], [ ([ sort keys %$activity ]) x 2 ],
+	'a right guess at a statement gets what a wrong one gets');
+
 my %errors = (
+	(map { ("statement=$_" => 'bad_statement') } '', qw(0 1x), 9 x 30, '1&database=' . 'x' x 300),
 	'from=2020-01-02T00:00Z&to=2020-01-01T00:00Z' => 'empty_period',
 	'from=1600000000000&to=1600000000000' => 'empty_period',
 	'from=2999-01-01T00:00Z' => 'future_period',
@@ -96,5 +114,29 @@ $activity = until_document('/activity.json', 'the history', sub { 1 });
 is($activity->{blockers}[0]{app}, 'hidden', 'which reveals names, also after a restart');
 $now = until_document('/now.json', 'statements', sub { @{ $_->{statements} } });
 like(encode_json($now->{statements}), qr/pg_sleep\(\$1\) AS hidden/, 'and the statements of all databases');
+my $view = until_document("/activity.json?statement=$id&database=shop", 'the view', sub { 1 })->{statement};
+is("@{ $view->{text} } $view->{trend}{calls}", 'SELECT pg_sleep($1) AS hidden 1', 'and the view of a statement');
+is(until_document("/activity.json?statement=$id&database=postgres", 'the view', sub { 1 })->{statement}{trend}{calls}, 0,
+	'which keeps to its database');
+
+@session = map { $server->session('n1', application_name => $_) } qw(cron till);
+for (1 .. 3)
+{
+	$session[0]->do('BEGIN; LOCK orders');
+	$session[1]->begin('TABLE orders');
+	$server->until_true(
+		sub { $server->sql('n1', "SELECT pid FROM pg_locks WHERE waitstart < clock_timestamp() - interval '3 s'") },
+		'one has waited');
+	$session[0]->do('COMMIT');
+	$session[1]->finish;
+}
+$activity = until_document('/activity.json', 'three times', sub { grep { $_->{count} == 3 } @{ $_->{blockers} } });
+is_deeply([ map { [ map { $_->{app} } @{ $_->{waiters} } ] } grep { $_->{app} eq 'cron' } @{ $activity->{blockers} } ],
+	[ ['till'] ], 'a repeated blocker is one row, and so is its waiter');
+
+$now = until_document('/now.json', 'an unused index', sub { grep { $_->{kind} eq 'unused' } @{ $_->{upkeep} } });
+like(join(', ', sort map { "$_->{kind} $_->{db} $_->{object}" } grep { $_->{object} } @{ $now->{upkeep} }),
+	qr/^invalid shop public.broken, redundant shop public.(one|two), unused shop public.idle$/,
+	'the page has the index findings of a database without the extension');
 
 done_testing();

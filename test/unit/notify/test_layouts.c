@@ -17,6 +17,7 @@
 #include "notify/channel.h"
 #include "notify/dingtalk.h"
 #include "notify/feishu.h"
+#include "notify/pure/link.h"
 #include "common/pure/text.h"
 
 #define NOW_US (INT64_C(1599360473) * 1000000)
@@ -386,12 +387,51 @@ test_mail_answers(void **state)
 	assert_int_equal(ha_channel_judge(HA_CHANNEL_MAIL, &answer, 0, reason, sizeof(reason)), HA_VERDICT_RETRY);
 }
 
+#define PERIOD "http://db1:8008/?from=2020-09-06T02:17Z&to=2020-09-06T03:17Z"
+
+static void
+test_link_to_the_page(void **state)
+{
+	HaNotification *alert = &batch.notification[0];
+	static char text[8192];
+
+	(void) state;
+	for (HaChannelType type = 0; type < HA_CHANNEL_TYPE_COUNT; type++)
+	{
+		begin(type, 1, "x");
+		alert->label_count = 0;
+		snprintf(alert->page, sizeof(alert->page), "https://example.com/wiki");
+		snprintf(alert->queryid, sizeof(alert->queryid), "-42");
+		snprintf(alert->database, sizeof(alert->database), "a)<@&");
+		ha_link_batch(&batch, "http://db1:8008", NOW_US);
+		assert_string_equal(alert->link, PERIOD "&statement=-42&database=a%29%3C%40%26");
+		ha_card_of_batch(&card, &batch, &(HaCardContext){.cluster = "prod"});
+		for (int plain = 0; type != HA_CHANNEL_MAIL && plain <= 1; plain++)
+		{
+			layout.plain = plain;
+			assert_int_equal(fit(), 1);
+			assert_non_null(strstr(body, "database=a%29%3C%40%26"));
+			assert_true(plain || strstr(body, alert->page) != NULL);
+		}
+	}
+	ha_card_text(&card, 1, text, sizeof(text));
+	assert_non_null(strstr(text, "\nDetails: " PERIOD));
+
+	memset(alert->database, '<', sizeof(alert->database) - 1);
+	ha_link_batch(&batch, "http://db1:8008", NOW_US);
+	assert_string_equal(alert->link, PERIOD "&statement=-42");
+	begin(HA_CHANNEL_SLACK, 1, "x");
+	ha_link_batch(&batch, "", NOW_US);
+	assert_string_equal(alert->link, "");
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_sizes),
 		cmocka_unit_test(test_foreign_text_is_text),
+		cmocka_unit_test(test_link_to_the_page),
 		cmocka_unit_test(test_mail_headers),
 		cmocka_unit_test(test_dingtalk_signature),
 		cmocka_unit_test(test_stamp_of_the_attempt),

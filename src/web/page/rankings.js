@@ -1,0 +1,199 @@
+/*
+ * rankings.js: the lists of a period: blockers, waits, statements, errors, connections and growing tables.
+ */
+/* global h, W, dotted, periodText, focused, viewLink */
+/* global bar, bold, clean, code, few, local, number, short, size, span */
+'use strict';
+
+/**
+ * One line, which leads to the statement's view.
+ * @param {?string} id It is null without a password, and "0" for the sum of rare statements.
+ * @param {?string} query
+ * @param {?string} database
+ */
+function statementLink(id, query, database) {
+	if (id == null || id === '0') return h('span', { class: 'soft' }, id == null ? W.hiddenText : W.otherStatements);
+	return viewLink({ statement: id, database }, query ? code(clean(query)) : W.noText);
+}
+
+/** @param {object} row An element of `active` or `statements`. */
+const statementText = row =>
+	h(
+		'div',
+		{ class: 'query grow' },
+		statementLink(row.statement ?? row.id, row.query, row.db),
+		h('small', null, dotted(row.db, row.user, row.app, row.partial && W.partial)),
+	);
+
+/** @param {object} row An element of `blockers`. */
+function blocker(row) {
+	const session = row.pid ? `pid ${row.pid}` : W.prepared;
+	const waiter = w =>
+		h(
+			'li',
+			null,
+			h('small', null, dotted(w.app, w.user, local(w, 'on'), W.waited(span(w.waited_ms)))),
+			w.query && code(clean(w.query)),
+		);
+	const repeated = row.count > 1;
+	const facts = [row.member, session, row.gid, row.user, row.client, row.state, row.mode];
+	return h(
+		'li',
+		{ key: row.id },
+		h(
+			'details',
+			{ class: 'blocker' },
+			h(
+				'summary',
+				{ class: 'line' },
+				h(
+					'span',
+					{ class: 'grow' },
+					bold(row.app || row.user || (repeated ? W.severalTransactions : session)),
+					' ',
+					h('small', { class: 'more' }, dotted(row.db, local(row, 'on'))),
+				),
+				h(
+					'small',
+					null,
+					repeated
+						? W.heldUpOften(number(row.count), row.held_up, span(row.blocked_ms))
+						: W.heldUp(row.held_up, span(row.blocked_ms)),
+				),
+			),
+			h('small', null, periodText(row.from, row.to), ' · ', repeated && W.worst, dotted(...facts)),
+			row.query && code(clean(row.query)),
+			h('ul', null, row.waiters.map(waiter)),
+		),
+	);
+}
+
+/** @param {Activity} answer */
+function errorRows(answer) {
+	const count = n => h('b', null, W.times(number(n)));
+	const error = row =>
+		h(
+			'li',
+			{ class: 'line' },
+			h(
+				'div',
+				{ class: 'query grow' },
+				h('p', null, bold(row.sqlstate), ' ', clean(row.message ?? (answer.trusted ? '' : W.hiddenMessage))),
+				row.statement && !answer.statement && statementLink(row.statement, row.query, row.db),
+				row.other_statement &&
+					h('div', null, W.waitedFor, statementLink(row.other_statement, row.other_query, row.db)),
+				h('small', null, dotted(row.db, row.user, row.app, periodText(row.from, row.to))),
+			),
+			count(row.count),
+		);
+	const rows = answer.errors.map(error);
+	if (answer.errors_only_counted)
+		rows.push(
+			h('li', { class: 'line' }, h('small', { class: 'grow' }, W.onlyCounted), count(answer.errors_only_counted)),
+		);
+	return rows;
+}
+
+/** @type {(name: string, facts: string, note: string, figure: string) => object} */
+const figureRow = (name, facts, note, figure) =>
+	h(
+		'li',
+		{ class: 'line' },
+		h('span', { class: 'grow' }, h('bdi', null, clean(name)), ' ', h('small', null, facts)),
+		h('small', null, note),
+		h('b', null, figure),
+	);
+
+/** @param {Activity} answer */
+window.rankings = answer => {
+	const sampled = answer.chart.tps.some(value => value != null);
+	const ranking = (id, rows, empty) =>
+		h(
+			'div',
+			{ id, class: 'rows' },
+			h('h3', null, W.ranking[id]),
+			rows.length ? h('ul', null, rows) : h('p', { class: 'soft' }, sampled ? empty : W.noSamples),
+		);
+	const share = (row, label) =>
+		h(
+			'li',
+			null,
+			h(
+				'div',
+				{ class: 'line' },
+				label,
+				h('small', null, span(row.seconds * 1000)),
+				h('b', null, W.percent(few(row.share * 100))),
+			),
+			bar(row.share, row.type === 'Lock' ? 'critical' : 'lead'),
+		);
+	const wait = row => share(row, h('span', { class: 'grow' }, dotted(row.type, row.event !== row.type && row.event)));
+	const active = row => share(row, statementText(row));
+	const application = row =>
+		figureRow(
+			row.app || (row.user ? W.noName : W.otherApplications),
+			dotted(row.user, row.db, answer.members.length > 1 && row.member),
+			W.average(few(row.mean)),
+			W.top(number(row.peak)),
+		);
+	const table = row =>
+		figureRow(`${row.schema}.${row.table}`, dotted(row.db), size(row.bytes), `+${size(row.growth)}`);
+	return [
+		h(
+			'div',
+			{ key: 'rankings', class: 'rankings' },
+			ranking('blockers', answer.blockers.map(blocker), W.noBlockers),
+			ranking('errors', errorRows(answer), W.noErrors),
+			ranking('waits', answer.waits.map(wait), W.noSessions),
+			ranking('active', answer.active.map(active), W.noSessions),
+		),
+		h(
+			'div',
+			{ key: 'growth', class: 'rankings even' },
+			ranking(
+				'applications',
+				(answer.applications ?? []).map(application),
+				answer.trusted ? W.noConnections : W.hiddenApplications,
+			),
+			ranking('tables', answer.tables.map(table), W.noGrowth),
+		),
+	];
+};
+
+window.statements = () => {
+	const answer = focused();
+	if (!answer?.statements) return null;
+	const sampled = answer.statements_period[0] > 0;
+	const row = (s, i) =>
+		h(
+			'tr',
+			{ key: dotted(s.id || `#${i}`, s.db, s.user) },
+			h('td', null, statementText(s), bar(s.share, 'lead')),
+			h('td', null, span(s.mean_ms)),
+			h('td', null, short(s.calls_s)),
+			h('td', null, W.percent(Math.round(s.share * 100))),
+		);
+	const titles = [W.statement, W.mean, W.calls, W.share].map(title => h('th', { scope: 'col' }, title));
+	return h(
+		'section',
+		{ key: 'statements', class: 'panel' },
+		h(
+			'div',
+			{ class: 'head' },
+			h('h2', null, W.statements),
+			sampled && h('small', null, periodText(...answer.statements_period)),
+		),
+		answer.statements.length
+			? h(
+					'div',
+					{ class: 'table' },
+					h(
+						'table',
+						null,
+						h('thead', null, h('tr', null, titles)),
+						h('tbody', null, answer.statements.map(row)),
+					),
+				)
+			: h('p', { class: 'rows soft' }, sampled ? W.noneFinished : W.noStatements),
+	);
+};

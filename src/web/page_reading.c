@@ -1,0 +1,95 @@
+/*
+ * page_reading.c: see page_reading.h.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "activity/pure/abridge.h"
+#include "web/page_parts.h"
+#include "web/page_reading.h"
+
+#define LISTED_BYTES 120
+
+bool
+ha_page_reading_begin(HaPageReading *reading)
+{
+	if (reading->trusted)
+		reading->texts = ha_activity_texts(&reading->period, &reading->fault);
+	return !reading->trusted || reading->texts != NULL;
+}
+
+void
+ha_page_reading_end(HaPageReading *reading)
+{
+	ha_activity_table_free(reading->result.table);
+	ha_activity_table_free(reading->texts);
+}
+
+bool
+ha_page_reading_query(HaPageReading *reading, const HaActivityQuery *query)
+{
+	HaActivityQuery own = *query;
+
+	if (reading->statement != 0 && ha_activity_layout[query->kind].has_texts)
+	{
+		own.ids = &reading->statement;
+		own.id_count = 1;
+	}
+	ha_activity_table_free(reading->result.table);
+	return ha_activity_query(&own, &reading->result, &reading->fault);
+}
+
+bool
+ha_page_reading_rank(HaPageReading *reading, HaActivityKind kind, uint32_t labels, bool by_id, int order)
+{
+	HaActivityQuery query = reading->period;
+
+	query.kind = kind;
+	query.ignore_labels = ~labels;
+	query.ignore_id = !by_id;
+	if (!ha_page_reading_query(reading, &query))
+		return false;
+	ha_activity_table_sort(reading->result.table, order);
+	return true;
+}
+
+/* A link has the name as the page and the cards show it, with control characters escaped. */
+bool
+ha_page_reading_covers(const HaPageReading *reading, const HaActivityRow *row)
+{
+	const char *name = row->label[HA_LABEL_DATABASE];
+	char bytes[HA_SHEET_CELL_BYTES_MAX];
+	HaText shown = ha_text(bytes, sizeof(bytes));
+
+	if (reading->database == NULL)
+		return true;
+	ha_text_add_foreign(&shown, name, strlen(name));
+	return strcmp(bytes, reading->database) == 0;
+}
+
+json_t *
+ha_page_reading_text(const HaPageReading *reading, const char *text)
+{
+	return ha_page_text(reading->trusted ? text : NULL);
+}
+
+/* The identifier of a utility statement is a hash of its text, so it would confirm a guess at a password in it. */
+json_t *
+ha_page_reading_id(const HaPageReading *reading, int64_t id)
+{
+	return reading->trusted ? json_sprintf("%lld", (long long) id) : json_null();
+}
+
+json_t *
+ha_page_reading_statement(const HaPageReading *reading, int64_t id)
+{
+	const char *text = reading->texts != NULL && id != 0 ? ha_activity_text(reading->texts, id) : NULL;
+	char *copy = text != NULL ? strdup(text) : NULL;
+	json_t *abridged;
+
+	if (copy != NULL)
+		ha_abridge(copy, LISTED_BYTES);
+	abridged = ha_page_text(copy);
+	free(copy);
+	return abridged;
+}
