@@ -60,8 +60,9 @@ buttons_of(const HaCard *card)
 	json_t *buttons = json_array();
 
 	for (uint32_t i = 0, count = ha_card_links(card, link); i < count; i++)
-		json_array_append_new(buttons, json_pack("{s:s, s:o, s:s, s:s}", "tag", "button", "text",
-												 plain_text(link[i].label), "url", link[i].url, "type", "default"));
+		json_array_append_new(buttons,
+							  json_pack("{s:s, s:o, s:s, s:s}", "tag", "button", "text", plain_text(link[i].label),
+										"url", link[i].url, "type", "default"));
 	return buttons;
 }
 

@@ -40,7 +40,7 @@ typedef struct HaNotifierRequest
 	HaId sender; /* this member */
 	int32_t utc_offset_s;
 	bool has_config;
-	HaConfig config; /* for the names of members */
+	HaConfig config;				  /* for the names of members */
 	char page[HA_NOTIFIER_PAGE_SIZE]; /* the address of this server's status page; empty = none */
 
 	uint32_t event_count;

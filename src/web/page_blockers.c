@@ -17,9 +17,9 @@
 typedef struct Part
 {
 	int64_t id;
-	uint32_t row;			/* its place in the result, which has the longest waits first */
-	const char *key[KEYS];	/* those of its transaction */
-	uint32_t parts;			/* that it sums up; 0 = it is summed up by an earlier one */
+	uint32_t row;		   /* its place in the result, which has the longest waits first */
+	const char *key[KEYS]; /* those of its transaction */
+	uint32_t parts;		   /* that it sums up; 0 = it is summed up by an earlier one */
 	int64_t transactions;
 	int64_t first_ms;
 	int64_t last_ms;

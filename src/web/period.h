@@ -12,12 +12,12 @@
 /* Unused bytes are zero, so that equal requests compare equal. */
 typedef struct HaPeriod
 {
-	int64_t from_ms;  /* since 1970, unless `last_ms` is set */
-	int64_t to_ms;	  /* 0 = now */
-	int64_t last_ms;  /* the length */
-	int64_t statement; /* the id of the statement whose view is wanted; 0 = none */
-	char member[128]; /* empty = all */
-	char database[255]; /* of that statement; empty = all */
+	int64_t from_ms;	  /* since 1970, unless `last_ms` is set */
+	int64_t to_ms;		  /* 0 = now */
+	int64_t last_ms;	  /* the length */
+	int64_t statement;	  /* the id of the statement whose view is wanted; 0 = none */
+	char member[128];	  /* empty = all */
+	char database[255];	  /* of that statement; empty = all */
 	bool only_statements; /* Only their ranking is wanted; no request sets this. */
 } HaPeriod;
 

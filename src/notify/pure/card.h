@@ -43,10 +43,10 @@ typedef struct HaCard
 	char line[HA_NOTIFICATIONS_MAX][HA_CARD_LINE_SIZE];
 	uint32_t more; /* further alerts without a line, see haops.alerts */
 	HaLanguage language;
-	char runbook[256]; /* the rule's own address, empty = none */
+	char runbook[256];					  /* the rule's own address, empty = none */
 	char link[HA_NOTIFICATION_LINK_SIZE]; /* to the status page, empty = none */
-	bool calls;		/* a critical alert or event begins: people are mentioned */
-	char note[240]; /* small print: id and sender */
+	bool calls;							  /* a critical alert or event begins: people are mentioned */
+	char note[240];						  /* small print: id and sender */
 } HaCard;
 
 typedef struct HaCardContext

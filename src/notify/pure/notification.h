@@ -44,14 +44,14 @@ typedef struct HaNotification
 	char rule[HA_NOTIFICATION_NAME_SIZE];
 	char summary[256];
 	char description[768];
-	char remedy[256];  /* a statement or command to copy, empty = none */
-	char value[32];	   /* last measured value, empty = none */
-	char reason[96];   /* why it ended, when its condition still held */
-	char page[256];	   /* address of a page about the rule, empty = none */
-	int64_t starts_us; /* when the condition began */
-	int64_t ends_us;   /* 0 = it has not ended */
-	char queryid[24];  /* of the statement that it is about, empty = none */
-	char database[128]; /* of that statement, empty = any */
+	char remedy[256];					  /* a statement or command to copy, empty = none */
+	char value[32];						  /* last measured value, empty = none */
+	char reason[96];					  /* why it ended, when its condition still held */
+	char page[256];						  /* address of a page about the rule, empty = none */
+	int64_t starts_us;					  /* when the condition began */
+	int64_t ends_us;					  /* 0 = it has not ended */
+	char queryid[24];					  /* of the statement that it is about, empty = none */
+	char database[128];					  /* of that statement, empty = any */
 	char link[HA_NOTIFICATION_LINK_SIZE]; /* to the status page (link.h), empty = none */
 	uint32_t label_count;
 	HaNotificationLabel label[HA_LABELS_MAX];

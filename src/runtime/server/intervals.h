@@ -16,7 +16,7 @@
 	X(CHANNEL_SCAN, 5000)	 /* the directory of channels */ \
 	X(LOGIN_CHECK, 15000)	 /* would this standby admit the leader's clients? */ \
 	X(TIMELINE_CHECK, 60000) /* has a copy archived the next timeline? */ \
-	X(UPKEEP, 3600000) /* the page's bloat and index findings */ \
+	X(UPKEEP, 3600000)		 /* the page's bloat and index findings */ \
 	X(STABLE_LEADER, 30000)	 /* after this, a leader itself reports that it is fenced */
 
 typedef enum HaInterval

@@ -120,7 +120,10 @@ function createPlot(node) {
 		ms: 1,
 		legend: { show: false },
 		cursor: { y: false, points: { show: false }, drag: { setScale: false, dist: SNAP_PX } },
-		scales: { x: { range: () => node.spec.range }, y: { range: (plot, min, max) => [0, Math.max(max, node.spec.least ?? 1) * 1.15] } },
+		scales: {
+			x: { range: () => node.spec.range },
+			y: { range: (plot, min, max) => [0, Math.max(max, node.spec.least ?? 1) * 1.15] },
+		},
 		axes: [
 			{
 				...axis,

@@ -594,7 +594,10 @@ const WORDS = {
 			'本页面未设置密码，因此不显示语句及其执行计划和建议、错误消息、用户和应用名称。',
 			W.setPassword(),
 		],
-		statementNeedsPassword: () => ['本页面设置密码后，才会显示语句的文本、趋势、执行计划、错误和建议。', W.setPassword()],
+		statementNeedsPassword: () => [
+			'本页面设置密码后，才会显示语句的文本、趋势、执行计划、错误和建议。',
+			W.setPassword(),
+		],
 		setPassword: () => [
 			'如需查看，请以数据库服务器的系统用户执行 ',
 			code('htpasswd -B -c FILE NAME'),

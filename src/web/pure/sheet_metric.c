@@ -22,11 +22,8 @@
 OWN(OWN_HEAD)
 
 static const char *const type_name[] = {
-	[HA_COLUMN_GAUGE] = "gauge",
-	[HA_COLUMN_COUNTER] = "counter",
-	[HA_COLUMN_UNTYPED] = "untyped",
-	[HA_COLUMN_PAGE] = NULL,
-	[HA_COLUMN_WORDS] = NULL,
+	[HA_COLUMN_GAUGE] = "gauge", [HA_COLUMN_COUNTER] = "counter", [HA_COLUMN_UNTYPED] = "untyped",
+	[HA_COLUMN_PAGE] = NULL,	 [HA_COLUMN_WORDS] = NULL,
 };
 
 /* A backslash of the name is doubled, so that it differs from the one that stands for an invalid byte. */

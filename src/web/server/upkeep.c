@@ -18,8 +18,8 @@
 #include "utils/snapmgr.h"
 #include "utils/timeout.h"
 
-#define SHOWN 5		  /* findings of one kind */
-#define LIMIT_MS 5000 /* of one query; the jobs of the rules wait meanwhile */
+#define SHOWN 5		   /* findings of one kind */
+#define LIMIT_MS 5000  /* of one query; the jobs of the rules wait meanwhile */
 #define FIRST_SHARE 60 /* The first look comes after this part of the interval. */
 #define RETRY_SHARE 6
 

@@ -56,7 +56,7 @@ $cluster->set($_, "pg_haops.web_password_file = '$dir/passwords'\npg_haops.on_op
   for $cluster->names;
 $cluster->until_code($_, '/now.json', 401) for $cluster->names;
 $cluster->sql('n1', q{CREATE EXTENSION pg_stat_statements; CREATE TABLE orders (i int);
-	CREATE TABLE "<u>rental" AS SELECT g % 5000 AS customer, md5(g::text) AS note FROM generate_series(1, 60000) g;
+	CREATE TABLE "<u>rental" AS SELECT g % 30000 AS customer, md5(g::text) AS note FROM generate_series(1, 60000) g;
 	CREATE INDEX good ON "<u>rental" (customer); CREATE TABLE log AS SELECT g AS i FROM generate_series(1, 60000) g;
 	DELETE FROM log WHERE i % 10 > 0; CREATE INDEX one ON log (i); CREATE INDEX two ON log (i)}, 'VACUUM ANALYZE');
 $cluster->run_ok('pg_haops', 'switchover', '--to', 'n2', '--data', $cluster->data('n1'));
@@ -64,6 +64,8 @@ put("$dir/reader.sql", (qq{SELECT max(note) FROM "<u>rental" WHERE customer = 7;
 	  . "SELECT 1 / 0;\n") x 300);
 my $reader = $cluster->spawn('reader', 'env', 'PGAPPNAME=<u>till', qw(psql -Xq -d postgres -h), $dir, '-p',
 	$cluster->node('n2')->{port}, '-f', "$dir/reader.sql");
+$story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '4 s', threshold = 0.5
+	WHERE name = 'statement_regression'");
 if ($pictures)
 {
 	my @at = ('-h', $dir, '-p', $cluster->node('n2')->{port}, 'postgres');
@@ -76,9 +78,8 @@ look('n3', 'on a phone, in Chinese', 'n2.*n1.*n3', '?lang=zh&theme=dark', 390);
 
 $story->until_sql("SELECT sum(calls) > 10 FROM haops.statement_activity('-infinity', now() - interval '6 s')
 	WHERE query ~ 'max.note' AND EXISTS (SELECT FROM haops.plan_history() WHERE query ~ 'max.note')", 'a baseline');
-$story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '4 s', threshold = 0.5
-	WHERE name = 'statement_regression'", 'DROP INDEX good');
-my ($link) = @{ ($story->until_taken('feishu:ops', qr/times slower/, 1, 90))[0]{buttons} };
+$story->sql('DROP INDEX good');
+my ($link) = @{ ($story->until_taken('feishu:ops', qr/times slower/, 1, 60))[0]{buttons} };
 my ($view) = $link =~ m{^http://\Q@{[ $cluster->web('n2') ]}\E/(\?from=.*&to=.*&statement=-?\d+&database=postgres)$};
 ok($view, "the card links to the statement on its sender's page: $link");
 my $alert = $cluster->until_true(sub { document('n2', '/now.json')->{alerts}[0] }, 'the page has the alert');
