@@ -38,6 +38,7 @@ function shownRange({ from, to, chart: load }) {
 /** @param {Activity} answer */
 function charts(answer) {
 	const load = answer.chart;
+	const hasLag = load.lag_ms.some(value => value != null);
 	const picked = feeds.pick.answer;
 	const common = {
 		...load,
@@ -70,11 +71,11 @@ function charts(answer) {
 		),
 		h(
 			'div',
-			{ key: 'charts', class: 'charts' },
+			{ key: 'charts', class: hasLag ? 'charts pairs' : 'charts' },
 			line('tps', load.tps),
 			line('connections', load.connections),
 			errorChart(common, load),
-			load.lag_ms.some(value => value != null) && line('lag', load.lag_ms, { text: span }),
+			hasLag && line('lag', load.lag_ms, { text: span }),
 		),
 	];
 }

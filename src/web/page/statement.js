@@ -69,7 +69,7 @@ function trendCharts(answer) {
 		});
 	return h(
 		'div',
-		{ key: 'charts', class: 'charts pairs' },
+		{ key: 'charts', class: 'charts pairs trend' },
 		line('mean_ms', { text: span, least: 0.01, marks: changes.map(plan => [plan.since, W.planChanged]) }),
 		line('blocks'),
 		line('calls_s', { least: 0.01 }),

@@ -5,7 +5,7 @@
 
 #include "web/server/upkeep.h"
 
-#include "access/xact.h"
+#include "catalog/pg_authid.h"
 #include "common/clock.h"
 #include "jobs/server/job_queue.h"
 #include "libpq/pqformat.h"
@@ -14,6 +14,7 @@
 #include "runtime/server/intervals.h"
 #include "runtime/server/monitor_query.h"
 #include "runtime/server/sandbox.h"
+#include "utils/acl.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/timeout.h"
@@ -85,11 +86,13 @@ find(int kind, StringInfo rows)
 {
 	const char *query;
 
-	SetCurrentStatementStartTimestamp();
 	ha_monitor_begin();
 	enable_timeout_after(STATEMENT_TIMEOUT, LIMIT_MS);
 	PushActiveSnapshot(GetTransactionSnapshot());
-	ha_monitor_enter_schema();
+	if (OidIsValid(get_role_oid("haops_worker", true)))
+		ha_monitor_enter_schema();
+	else /* No database has the extension yet. */
+		SetUserIdAndSecContext(ROLE_PG_MONITOR, SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
 	SPI_connect();
 	query = psprintf(LARGEST, kinds[kind].query, SHOWN);
 	if (SPI_execute(ha_embedded_expand(query), false, SHOWN) != SPI_OK_SELECT)
@@ -109,6 +112,7 @@ find(int kind, StringInfo rows)
 		appendBinaryStringInfo(rows, cells->data, cells->len);
 	}
 	SPI_finish();
+	SetUserIdAndSecContext(GetOuterUserId(), 0);
 	PopActiveSnapshot();
 	disable_timeout(STATEMENT_TIMEOUT, false);
 	ha_monitor_commit();
