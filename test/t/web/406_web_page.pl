@@ -58,10 +58,9 @@ $cluster->until_code($_, '/now.json', 401) for $cluster->names;
 $cluster->sql('n1', q{CREATE EXTENSION pg_stat_statements; CREATE TABLE orders (i int);
 	CREATE TABLE "<u>rental" AS SELECT g % 30000 AS customer, md5(g::text) AS note FROM generate_series(1, 60000) g;
 	CREATE INDEX good ON "<u>rental" (customer); CREATE TABLE log AS SELECT g AS i FROM generate_series(1, 60000) g;
-	DELETE FROM log WHERE i % 10 > 0; CREATE INDEX one ON log (i); CREATE INDEX two ON log (i); ANALYZE log});
+	DELETE FROM log WHERE i % 10 > 0; CREATE INDEX one ON log (i); CREATE INDEX two ON log (i); ANALYZE});
 $cluster->run_ok('pg_haops', 'switchover', '--to', 'n2', '--data', $cluster->data('n1'));
-put("$dir/reader.sql", (qq{SELECT max(note) FROM "<u>rental" WHERE customer = 7;\n\\! sleep 0.1\n} x 20
-	  . "SELECT 1 / 0;\n") x 300);
+put("$dir/reader.sql", qq{SELECT 1 / 0;\nSELECT max(note) FROM "<u>rental" WHERE customer = 7 \\watch 0.05\n});
 my $reader = $cluster->spawn('reader', 'env', 'PGAPPNAME=<u>till', qw(psql -Xq -d postgres -h), $dir, '-p',
 	$cluster->node('n2')->{port}, '-f', "$dir/reader.sql");
 $story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '4 s', threshold = 0.5
