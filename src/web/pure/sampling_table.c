@@ -189,7 +189,8 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	PAGE("rule", "rule"), PAGE("summary", "summary"), PAGE("description", "description"),
 	PAGE("database", "labels ->> 'database'"),
 	PAGE("statement",
-		 "substring(coalesce('queryid=' || (labels ->> 'queryid'), labels ->> 'statement') FROM '^queryid=(-?[0-9]+)$')"),
+		 "substring(coalesce('queryid=' || (labels ->> 'queryid'), labels ->> 'statement')"
+		 " FROM '^queryid=(-?[0-9]+)$')"),
 	WORDS("summary_zh",
 		 "SELECT to_jsonb(e) ->> 'summary_zh' FROM haops_internal.alert e WHERE e.alert_id = a.alert_id"),
 	WORDS("description_zh",

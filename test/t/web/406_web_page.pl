@@ -25,14 +25,14 @@ $HaOps::DEADLINE = 60;
 sub look
 {
 	my ($name, $what, $pattern, $query, $width, $action) = @_;
-	my $folder = $pictures // $ENV{PG_HAOPS_SCREENSHOTS};    # The second takes them without a load, and without waiting.
+	my $folder = $pictures // $ENV{PG_HAOPS_SCREENSHOTS};    # The second needs no load, and no waiting.
 	my ($status, $out, $error) = $cluster->run('node', 'test/page/look.js',
 		'http://' . $cluster->web($name) . '/' . ($query // ''), $pattern,
 		$folder && $what !~ / / ? "$folder/$what.png" : '', $width // '', $action // ());
 	my $seen = eval { decode_json($out) } // die "no answer from the browser: $error";
 
 	like($seen->{text}, qr/$pattern/s, "$what: it says so");
-	is("@{ $seen->{errors} }" . ($seen->{markup} || ''), '', "$what: nothing in the console, and no name became markup");
+	is("@{ $seen->{errors} }" . ($seen->{markup} || ''), '', "$what: nothing in the console, no name as markup");
 	ok(!$seen->{too_wide} && $seen->{bytes} <= 200_000,
 		"$what: it fits, has $seen->{bytes} bytes, is first painted after $seen->{first_paint_ms} ms, "
 		  . "with its figures after $seen->{drawn_ms} ms");
@@ -157,7 +157,7 @@ $cluster->start('n2');
 $cluster->until_streaming('n2', $next);
 $cluster->until_code('n2', '/replica', 200);
 $seen = look('n2', 'statement_zh', 'CREATE INDEX.*DROP INDEX good.*Index Scan.*Seq Scan', "$view&lang=zh", 390);
-is($seen->{plans}[0]{x}, $seen->{plans}[1]{x}, "the card's own link works on the rejoined member; a phone stacks the plans");
+is($seen->{plans}[0]{x}, $seen->{plans}[1]{x}, "the card's own link works after the rejoin; a phone stacks the plans");
 
 $cluster->set($next, "pg_haops.web_password_file = ''");
 $cluster->until_code($next, '/now.json', 200);

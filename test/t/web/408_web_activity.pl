@@ -69,7 +69,7 @@ is_deeply(until_document("/activity.json?$_", $_, sub { 1 })->{blockers}, [], "n
   for 'member=other', 'from=2020-01-01T00:00Z&to=2020-01-02T00:00Z';
 
 $activity = until_document('/activity.json', 'errors', sub { @{ $_->{errors} } >= 3 });
-is(join(' ', sort map { $_->{sqlstate} } @{ $activity->{errors} }), '22012 23505 42P01', 'a stranger gets the SQLSTATEs');
+is(join(' ', sort map { $_->{sqlstate} } @{ $activity->{errors} }), '22012 23505 42P01', 'a stranger gets SQLSTATEs');
 unlike(encode_json($activity), qr/hidden|division|"(statement|app)":"/, 'but no message, statement or application');
 ok(scalar(grep { $_ } @{ $activity->{chart}{errors} }), 'the chart has the errors');
 my $id = $server->sql('n1', q{SELECT queryid FROM haops.statement_activity('-infinity', 'infinity')
@@ -116,8 +116,8 @@ $now = until_document('/now.json', 'statements', sub { @{ $_->{statements} } });
 like(encode_json($now->{statements}), qr/pg_sleep\(\$1\) AS hidden/, 'and the statements of all databases');
 my $view = until_document("/activity.json?statement=$id&database=shop", 'the view', sub { 1 })->{statement};
 is("@{ $view->{text} } $view->{trend}{calls}", 'SELECT pg_sleep($1) AS hidden 1', 'and the view of a statement');
-is(until_document("/activity.json?statement=$id&database=postgres", 'the view', sub { 1 })->{statement}{trend}{calls}, 0,
-	'which keeps to its database');
+is(until_document("/activity.json?statement=$id&database=postgres", 'the view', sub { 1 })->{statement}{trend}{calls},
+	0, 'which keeps to its database');
 
 @session = map { $server->session('n1', application_name => $_) } qw(cron till);
 for (1 .. 3)
