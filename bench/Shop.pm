@@ -155,8 +155,8 @@ sub start_pool
 	my ($self, $name, $size) = @_;
 	my $script = $self->dir . "/$name.sql";
 
-	HaBackup::write_file($script, "\\set id random(1, 50000)\nSELECT visits FROM customer WHERE id = :id;\n\\sleep 9 s\n")
-	  if !-e $script;
+	HaBackup::write_file($script,
+		"\\set id random(1, 50000)\nSELECT visits FROM customer WHERE id = :id;\n\\sleep 9 s\n") if !-e $script;
 	my $pid = $self->spawn($name, qw(pgbench -n -T 86400 -c), $size, '-f', $script, $self->conninfo(name => $name));
 	$self->{clients}{$pid} = 1;
 	return $pid;
@@ -210,7 +210,8 @@ sub cards
 		# An asynchronous failover can lose the row of a notification that was sent.
 		my $rule = ($message->{text} =~ /^(\w+), id /m)[0] // 'event';
 		push @cards, map { +{ rule => $rule, kind => '', subject => '', %{ $known{ $ids[$_] } // {} }, place => $_,
-			others => $#ids, at => $message->{wall_s}, title => $message->{title}, text => $message->{text} } } 0 .. $#ids;
+			others => $#ids, at => $message->{wall_s}, title => $message->{title}, text => $message->{text} } }
+		  0 .. $#ids;
 	}
 	return @cards;
 }

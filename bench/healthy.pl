@@ -95,7 +95,8 @@ sub start_load
 	$shop->until_replayed(qw(n1 n2 n3));
 	$began = time;
 	client('web', 30, \&web_request) for 1 .. 3;
-	client('worker', 6, sub { 'DELETE FROM job WHERE id = (SELECT id FROM job ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 1)' })
+	client('worker', 6,
+		sub { 'DELETE FROM job WHERE id = (SELECT id FROM job ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 1)' })
 	  for 1 .. 2;
 	client('reports', 3, \&report, user => 'analyst');
 	client('catalog', 8, sub { rand() < 0.05 ? report() : 'SELECT name FROM customer WHERE id = ' . upto(CUSTOMERS) },
@@ -184,7 +185,8 @@ plan_phases();
 start_load();
 my $cpu_before = cpu_s(family($$));
 run_events();
-$figure{cpu_percent_of_core} = sprintf '%.1f', 100 * (cpu_s(family($$)) + $orphans_cpu_s - $cpu_before) / (time - $began);
+$figure{cpu_percent_of_core} = sprintf '%.1f',
+  100 * (cpu_s(family($$)) + $orphans_cpu_s - $cpu_before) / (time - $began);
 
 # Silence means nothing if the load did not reach the new leader, or the rules did not run.
 my %errors = $shop->client_errors;
@@ -202,5 +204,6 @@ printf "%-24s %s\n", $_, $figure{$_} eq '' ? '-' : $figure{$_} for sort keys %fi
 $shop->end;
 die "bench: the load did not run as planned\n"
   if !$figure{writes_on_new_leader} || grep { !/^(23505|25006|57P0.|40001)$/ } keys %errors;
-die "bench: a rule that is judged was not evaluated\n" if grep { $FALSE_ALARM{$_} } split ' ', $figure{rules_not_evaluated};
+die "bench: a rule that is judged was not evaluated\n"
+  if grep { $FALSE_ALARM{$_} } split ' ', $figure{rules_not_evaluated};
 exit($figure{false_alarms} ? 1 : 0);

@@ -45,7 +45,7 @@ sub start_background
 	client('catalog', 5, 'SELECT name FROM customer WHERE id = :random(50000)', user => 'analyst', nodes => [$_])
 	  for qw(n2 n3);
 	client('rentals', 20, 'SELECT max(note) FROM rental WHERE customer = :random(4999)');
-	client('dispatch', 15, 'SELECT label FROM parcel WHERE depot = 1 ORDER BY id LIMIT 1');
+	client('dispatch', 6, 'SELECT label FROM parcel WHERE depot = 1 ORDER BY id LIMIT 1');
 	client('checkout', 2, 'INSERT INTO payment (customer, amount) VALUES (:random(50000), :random(500))');
 	return;
 }
@@ -144,7 +144,7 @@ my @incidents = (
 		stage => sub { $shop->deploy('ALTER TABLE payment ADD CHECK (currency IS NOT NULL) NOT VALID') },
 		names => { SQLSTATE => qr/error 23514/, statement => qr/INSERT INTO payment/,
 			application => qr/application checkout/ } },
-	{ name => 'growing table', start_s => 190, stage => \&stage_growth, about => qr/^disk_used .*\Q@{[ $shop->volume ]}/,
+	{ name => 'growing table', start_s => 190, stage => \&stage_growth, about => qr/^disk_used .*pg_tblspc/,
 		names => { node => qr/n1: /, table => qr/public.audit_log in shop grew/ } },
 	{ name => 'held-up replay', start_s => 280, stage => \&stage_replay,
 		about => qr/^(lag_|standby_no_wal|replay_paused|recovery_conflicts)|month-end/,
