@@ -15,18 +15,21 @@ use POSIX ();
 use constant SETTLE_S => 70;    # until each rule has run, and autovacuum has visited the new tables
 use constant SCRAPE_S => 15;
 
-my %option = ('idle-s' => 120, pairs => 30, seconds => 2, port => 26600, consensus => 'builtin');
+my %option = ('idle-s' => 120, pairs => 30, rate => 300, port => 26600, consensus => 'builtin');
 die "usage: see bench/overhead\n"
-	if !GetOptions(\%option, qw(json idle-s=i pairs=i seconds=i port=i consensus=s)) || @ARGV ||
-	$option{consensus} !~ /^(?:builtin|etcd)$/;
+	if !GetOptions(\%option, qw(json idle-s=i pairs=i seconds=i port=i consensus=s compare=s rate=i)) || @ARGV ||
+	$option{consensus} !~ /^(?:builtin|etcd)$/ || $option{compare} && (!$ENV{COMPARED_BIN} || $option{pairs} < 1);
+$option{seconds} //= $option{compare} ? 60 : 2;
 my $with_etcd = $option{consensus} eq 'etcd';
 my $ours = Bench->new(mode => 'sync', topology => $with_etcd ? '2' : '2w', etcd => $with_etcd, port => $option{port},
 	web => 1);
 my $plain = BareCluster->new(topology => '2', label => 'plain', port => $option{port} + 40,
 	settings => "synchronous_standby_names = '*'\nshared_preload_libraries = 'pg_stat_statements'");
+my $theirs = $option{compare} && Bench->new(%$ours{qw(mode topology etcd web)}, label => 'compared',
+	bin => $ENV{COMPARED_BIN}, port => $option{port} + 40);
 my %result;
 
-END { local $? = 0; $_ && $_->remove for $ours, $plain }
+END { local $? = 0; $_ && $_->remove for $ours, $plain, $theirs }
 local @SIG{qw(INT TERM)} = (sub { exit 130 }) x 2;
 
 sub rounded { my ($number) = @_; return sprintf('%.3f', $number) + 0 }
@@ -49,7 +52,8 @@ sub usage
 
 	for my $pid ($cluster->processes($node))
 	{
-		my $kind = (slurp("/proc/$pid/cmdline") =~ /pg_haops[ \0](\w+)/)[0] // 'postgres';
+		my $title = slurp("/proc/$pid/cmdline");
+		my $kind = $title =~ / postgres shop / ? 'backends' : ($title =~ /pg_haops[ \0](\w+)/)[0] // 'postgres';
 		my @stat = split(' ', slurp("/proc/$pid/stat") =~ s/.*\) //r) or next;
 
 		$usage{cpu}{$kind} += (slurp($_) =~ /(\d*)/)[0] / 1e9 for glob("/proc/$pid/task/*/schedstat");
@@ -107,6 +111,15 @@ sub pgbench
 	return ($out =~ /^tps = ([\d.]+)/m)[0];
 }
 
+sub quartiles
+{
+	my @values = @_;
+
+	@values = sort { $a <=> $b } @values;
+	return { median => rounded(($values[ @values / 2 ] + $values[ $#values / 2 ]) / 2),
+		quartiles => [ map { rounded($values[ @values * $_ ]) } 0.25, 0.75 ] };
+}
+
 sub measure_ratio
 {
 	my @options = @_;
@@ -118,9 +131,7 @@ sub measure_ratio
 			$plain) : ($plain, $ours);
 		push @ratios, $tps{$ours} / $tps{$plain};
 	}
-	@ratios = sort { $a <=> $b } @ratios;
-	return { median => rounded(($ratios[ @ratios / 2 ] + $ratios[ $#ratios / 2 ]) / 2),
-		quartiles => [ map { rounded($ratios[ @ratios * $_ ]) } 0.25, 0.75 ] };
+	return quartiles(@ratios);
 }
 
 sub etcd_counters
@@ -139,18 +150,116 @@ sub measure_etcd
 	return { writes_per_s => rounded($writes / $seconds), mb_per_day => rounded($bytes / $seconds * 86400 / 2**20) };
 }
 
-$_->build for $ours, $plain;
-my ($leader, $standby) = $ours->nodes;
-$ours->await_ready($leader);
-$ours->program($leader, qw(install-extension --data), $leader->{dir});
-measure_idle() if $option{'idle-s'} && !$with_etcd;
-pgbench($_, qw(-i -s 5)) for $ours, $plain;
-@result{qw(new_connections_ratio updates_ratio)} = (measure_ratio(qw(-S -C)), measure_ratio('-N')) if $option{pairs};
-if ($with_etcd)
+# ---- Beside another commit ----
+
+sub shop { return $_[0]->conninfo($_[0]->nodes) . ' dbname=shop sslmode=disable' }
+
+# Autovacuum is off for the tables, because it would visit the two clusters in different turns.
+sub make_shop
 {
+	my ($cluster) = @_;
+	my ($leader) = $cluster->nodes;
+
+	$cluster->sql($leader, $_) for 'CREATE EXTENSION IF NOT EXISTS pg_stat_statements', 'CREATE DATABASE shop';
+	Bench::run_ok($leader->{log}, "$ENV{BIN}/pgbench", qw(-i -s 5), shop($cluster));
+	Bench::run_ok($leader->{log}, "$ENV{BIN}/psql", qw(-X -v ON_ERROR_STOP=1), shop($cluster),
+		map { ('-c', "ALTER TABLE pgbench_$_ SET (autovacuum_enabled = off)") } qw(accounts branches tellers history));
+	return;
+}
+
+# Returns the CPU seconds of both nodes by kind of process, the transactions of pgbench and the time.
+sub counters
+{
+	my ($cluster) = @_;
+	my %counter = (transactions => $cluster->sql(($cluster->nodes)[0], "SELECT coalesce(sum(calls), 0)
+		FROM pg_stat_statements WHERE query LIKE 'INSERT INTO pgbench_history%'"), seconds => now());
+
+	for my $cpu (map { usage($cluster, $_)->{cpu} } $cluster->nodes)
+	{
+		$counter{$_} += $cpu->{$_} for keys %$cpu;
+	}
+	return \%counter;
+}
+
+# Loads the clusters at the same time and with the same seed. Returns the increase of each one's counters. The sessions
+# are new in each turn, so that a lucky process does not favour one side throughout.
+sub side_by_side
+{
+	my ($seconds, $seed, @clusters) = @_;
+	my @loads = map { IPC::Run::start([ "$ENV{BIN}/pgbench", qw(-n -N -c 4 -T 86400 -R), $option{rate},
+		"--random-seed=$seed", shop($_) ], '<', '/dev/null', '>&', \my $out) } @clusters;
+
+	sleep 2;
+	my @before = map { counters($_) } @clusters;
+	sleep $seconds;
+	my @after = map { counters($_) } @clusters;
+	for my $i (0 .. $#clusters)
+	{
+		$loads[$i]->reap_nb;
+		die "bench: pgbench failed\n" if !$loads[$i]->pumpable;
+		$loads[$i]->kill_kill;
+		$after[$i]{$_} -= $before[$i]{$_} for keys %{ $before[$i] };
+	}
+	return map { $clusters[$_] => $after[$_] } 0 .. $#clusters;
+}
+
+sub microseconds_per_transaction
+{
+	my (%cpu) = @_;
+	my ($transactions) = delete @cpu{qw(transactions seconds)};
+
+	$cpu{total} = sum0(values %cpu);
+	return { map { $_ => rounded(1e6 * $cpu{$_} / $transactions) } keys %cpu };
+}
+
+sub measure_beside_commit
+{
+	my (%sum, @added);
+
+	make_shop($_) for $ours, $theirs;
+	side_by_side(SETTLE_S, 0, $ours, $theirs);
+	for my $pair (1 .. $option{pairs})
+	{
+		my %turn = side_by_side($option{seconds}, $pair, $pair % 2 ? ($ours, $theirs) : ($theirs, $ours));
+		my ($our, $their) = map { microseconds_per_transaction(%{ $turn{$_} })->{total} } $ours, $theirs;
+
+		push @added, 100 * ($our / $their - 1);
+		for my $side (keys %turn)
+		{
+			$sum{$side}{$_} += $turn{$side}{$_} for keys %{ $turn{$side} };
+		}
+	}
+	my ($our, $their) = map { microseconds_per_transaction(%{ $sum{$_} }) } $ours, $theirs;
+	return (cpu_us => $our, compared_cpu_us => $their, added_percent_of_turns => quartiles(@added),
+		transactions_per_s => rounded($sum{$ours}{transactions} / $sum{$ours}{seconds}),
+		added_percent => { map { $_ => rounded(100 * (($our->{$_} // 0) - ($their->{$_} // 0)) / $their->{total}) }
+			keys %$our, keys %$their });
+}
+
+sub measure_beside_plain
+{
+	my ($leader, $standby) = $ours->nodes;
+
+	measure_idle() if $option{'idle-s'} && !$with_etcd;
+	pgbench($_, qw(-i -s 5)) for $ours, $plain;
+	@result{qw(new_connections_ratio updates_ratio)} = (measure_ratio(qw(-S -C)), measure_ratio('-N'))
+		if $option{pairs};
+	return if !$with_etcd;
 	$ours->program($leader, qw(sync 0 --data), $leader->{dir});
 	$result{etcd} = measure_etcd();
 	$ours->power_off($standby);
 	$result{etcd_without_standby} = measure_etcd();
+	return;
 }
+
+$_->build for $ours, $theirs || $plain;
+for my $cluster ($ours, $theirs || ())
+{
+	my ($leader) = $cluster->nodes;
+
+	$cluster->await_ready($leader);
+	$cluster->program($leader, qw(install-extension --data), $leader->{dir});
+}
+if ($theirs) { %result = measure_beside_commit() }
+else { measure_beside_plain() }
 print JSON::PP->new->canonical->pretty(!$option{json})->encode(\%result), $option{json} ? "\n" : '';
