@@ -96,10 +96,31 @@ sub throughput_ratios
 	return [ map { quantile($_, @ratios) } 0.25, 0.5, 0.75 ];
 }
 
+# Returns the rows of the kinds that release 1.1 lacks. $statement has the id and the labels that they share.
+sub rows_of_causes
+{
+	my ($databases, $statement, $numbers) = @_;
+	my $place = "0::bigint, 'n1', 'db' || s % $databases";
+	my ($first_ms, $last_ms) = map { "(1000 * (extract(epoch FROM at) - $_))::bigint" } 'seconds', 0;
+	my $text = sub { return "(SELECT string_agg(md5(concat(at, s, g)), '') FROM generate_series(1, $_[0] / 32) g)" };
+
+	return (
+		errors => "$statement, 'application', s % $databases, '23505',
+			'duplicate key value violates unique constraint \"table' || s || '_pkey\"', '',
+			@{[ $numbers->(1) ]}, $first_ms, $last_ms, 0::bigint, 0::bigint FROM generate_series(1, 5) s",
+		ddl => "$statement, 'migration', s % $databases, 1::bigint, $last_ms, $last_ms FROM generate_series(1, 10) s",
+		plans => "$statement, s % $databases, $last_ms, hashint8extended(s, 1), @{[ $text->(1024) ]},
+			@{[ $text->(128) ]}, '', '', $last_ms, $first_ms FROM generate_series(1, 100) s",
+		connections => "$place, 'user' || s % $databases, 'application' || s, s % $databases, @{[ $numbers->(20) ]},
+			20::bigint, @{[ $numbers->(5, 1) ]} FROM generate_series(1, 10) s",
+		tables => "$place, 'public', 'table' || s, s % $databases, $first_ms, $first_ms / 10 + s, $last_ms,
+			$last_ms / 10 + s FROM generate_series(1, 10) s");
+}
+
 # Each hour in the resolution of its age, an hour before it would be thinned.
 sub generate_week
 {
-	my ($databases) = @_;
+	my ($databases, $is_ours) = @_;
 	my $statement = "hashint8extended(s, 0), 'n1', 'db' || s % $databases, 'user' || s % $databases";
 	my $numbers = sub { return join ', ', map { "(1 + random() * $_ * seconds)::bigint" } @_ };
 	my %rows = (
@@ -113,14 +134,16 @@ sub generate_week
 			greatest(seconds / 25, 1)::bigint, 0::bigint
 			FROM generate_series(1, $STATEMENTS) s, generate_series(1, 5) w
 			WHERE random() + 0 * (s + w) < seconds / 25.0",
-		texts => "hashint8extended(s, 0), repeat(md5(s::text), 16), 2::bigint FROM generate_series(1, $STATEMENTS) s");
+		texts => "hashint8extended(s, 0), repeat(md5(s::text), 16), 2::bigint FROM generate_series(1, $STATEMENTS) s",
+		$is_ours ? rows_of_causes($databases, $statement, $numbers) : ());
+	my %every_s = (texts => 86400, plans => 86400, ddl => 3600);
 
 	$dba->do("CREATE FUNCTION import(text, text, text) RETURNS void LANGUAGE c AS 'pg_haops', 'ha_api_history_import'");
 	for my $kind (sort keys %rows)
 	{
-		my $finest = $kind =~ /load|sessions/ ? 10 : 60;
+		my $finest = $kind =~ /load|sessions|errors/ ? 10 : 60;
 
-		for ($kind eq 'texts' ? [ 192, 0, 86400 ] : ([ 168, 25, 600 ], [ 25, 7, 60 ], [ 7, 0, $finest ]))
+		for ($every_s{$kind} ? [ 192, 0, $every_s{$kind} ] : ([ 168, 25, 600 ], [ 25, 7, 60 ], [ 7, 0, $finest ]))
 		{
 			my ($from, $to, $seconds) = @$_;
 
@@ -230,7 +253,7 @@ for my $databases (@counts)
 	measure_cpu(\@sides);
 	each_of(\@sides, sub { $_[0]{throughput_ratio_quartiles} = throughput_ratios() });
 	each_of(\@sides, sub { end_clients('sessions', @{ $_[1]{clients} }) });
-	each_of(\@sides, sub { $_[0]{week_mb} = generate_week($databases) });
+	each_of(\@sides, sub { $_[0]{week_mb} = generate_week($databases, $_[1] == $sides[0]) });
 	measure_hours(\@sides, $_) for qw(session_history statement_activity statement_changes);
 	add_ratios(map { $_->{result} } @sides) if $option{compare};
 	each_of(\@sides, sub {
