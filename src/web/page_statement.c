@@ -72,10 +72,12 @@ rank_of(const HaActivityRow *ddl, const char *text, int64_t age_ms, const HaActi
 	bool is_named = names_a_relation(text, plan->label[HA_PLAN_STEPS]) ||
 		names_a_relation(text, old->label[HA_PLAN_STEPS]);
 
-	if (age_ms < 0 || (!is_named && age_ms >= UNNAMED_DDL_MS) ||
+	if (age_ms < 0 || age_ms >= plan->value[HA_PLAN_AT_MS] - old->value[HA_PLAN_AT_MS] ||
+		(!is_named && age_ms >= UNNAMED_DDL_MS) ||
 		(!is_global && strcmp(ddl->label[HA_LABEL_DATABASE], plan->label[HA_LABEL_DATABASE]) != 0))
 		return 0;
-	return 1 + 2 * is_named + !(begins_with(text, "analyze") || begins_with(text, "analyse"));
+	return 1 + 4 * is_named + 2 * (age_ms < UNNAMED_DDL_MS) +
+		!(begins_with(text, "analyze") || begins_with(text, "analyse"));
 }
 
 static json_t *

@@ -90,7 +90,8 @@ CREATE VIEW haops_internal.regression_alert AS
 	CROSS JOIN LATERAL (SELECT
 		haops_internal.steps_beyond(CASE WHEN is_new THEN steps_before ELSE steps END, CASE WHEN is_new THEN steps END),
 		haops_internal.steps_beyond(steps, CASE WHEN is_new THEN steps_before END)) AS s (old, new)
-	CROSS JOIN haops_internal.ddl_before(r.database, began + every, concat_ws(' ', steps, steps_before)) d
+	CROSS JOIN haops_internal.ddl_before(r.database, began - 2 * every, began + every,
+		concat_ws(' ', steps, steps_before)) d
 	LEFT JOIN LATERAL (SELECT '' WHERE is_new AND analyzed_at > began - 2 * every) AS a (blank) ON true
 	CROSS JOIN LATERAL (SELECT haops_internal.printable(nullif(rtrim(split_part(advice, chr(10), 1), ';'), ''))
 		|| '; -- psql -d ' || CASE WHEN quote_ident(r.database) = r.database THEN r.database ELSE 'DBNAME' END)

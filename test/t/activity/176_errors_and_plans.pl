@@ -113,6 +113,10 @@ subtest plans => sub {
 	is($dba->do("SELECT count(*) FROM haops.plan_history() WHERE query ~ 'max.note'"), 3,
 		'a plan that returns is listed again, and an unchanged one once');
 
+	$app->do('UPDATE rental SET customer = 7; ANALYZE rental');
+	is(planned($lookup, 'ddl', "until IS NULL AND new_steps ^@ 'Seq'"), 'ANALYZE rental',
+		'DDL from before the old plan is not blamed');
+
 	like(planned("SELECT count(*) FROM rental GROUP BY note || 'hunter2' LIMIT 1", 'plan', 'true'),
 		qr/Group Key: \(note \|\| (\?|\$\d)/, 'a plan has no constants');
 	ok(!history_has('hunter2'), 'nor have the files');

@@ -1,7 +1,9 @@
 -- plan_history.sql: the recorded generic plans of statements, and the DDL that may have changed them.
 
--- DDL that names a table or an index of the plan may be an hour old, because a plan can be recorded that much later.
-CREATE FUNCTION haops_internal.ddl_before(database text, at timestamptz, steps text, OUT id bigint, OUT query text)
+-- DDL that names a table or an index of the plan may be an hour old, because a plan can be recorded that much later. It
+-- is no cause if all was still well at the later time well_at.
+CREATE FUNCTION haops_internal.ddl_before(database text, well_at timestamptz, at timestamptz, steps text,
+	OUT id bigint, OUT query text)
 LANGUAGE sql STABLE PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
@@ -9,9 +11,10 @@ AS $$
 		to_timestamp(CASE WHEN to_timestamp(value[3] / 1000.0) <= at THEN value[3] ELSE value[2] END / 1000.0) AS ran,
 		LATERAL (SELECT EXISTS (SELECT FROM regexp_matches(steps, ' (?:using|on) "?([^"[:space:]]+)', 'g') AS name
 			WHERE strpos(lower(query), lower(name[1])) > 0)) AS n (is_named)
-	WHERE ran <= at AND (label[2] = database OR query ~* '^alter (system|database|role|user) ')
+	WHERE ran > well_at AND ran <= at
+		AND (label[2] = database OR query ~* '^alter (system|database|role|user) ')
 		AND (is_named OR ran > at - interval '3 min')
-	ORDER BY is_named DESC, query ~* '^analy[sz]e', ran DESC LIMIT 1
+	ORDER BY is_named DESC, ran > at - interval '3 min' DESC, query ~* '^analy[sz]e', ran DESC LIMIT 1
 $$;
 COMMENT ON FUNCTION haops_internal.ddl_before IS 'the DDL that is likeliest to have changed a plan with these steps';
 
@@ -30,7 +33,7 @@ COMMENT ON FUNCTION haops_internal.steps_beyond IS 'the steps of a plan that ano
 CREATE FUNCTION haops_internal.plans("from" timestamptz, "to" timestamptz, ids bigint[],
 	OUT database text, OUT "user" text, OUT queryid bigint, OUT member text, OUT since timestamptz,
 	OUT until timestamptz, OUT is_change boolean, OUT plan text, OUT steps text, OUT steps_before text,
-	OUT advice text, OUT note text, OUT analyzed_at timestamptz)
+	OUT advice text, OUT note text, OUT analyzed_at timestamptz, OUT before_at timestamptz)
 RETURNS SETOF record
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED ROWS 100
 SET search_path = pg_catalog, pg_temp
@@ -49,10 +52,11 @@ AS $$
 		FROM numbered WINDOW w AS (PARTITION BY database, "user", id, number)
 		ORDER BY database, "user", id, number, at DESC),
 	listed AS (
-		SELECT *, lead(since) OVER w AS until, lag(label[8]) OVER w AS steps_before
+		SELECT *, lead(since) OVER w AS until, lag(label[8]) OVER w AS steps_before,
+			lag(last_at) OVER w AS before_at
 		FROM shape WINDOW w AS (PARTITION BY database, "user", id ORDER BY number))
 	SELECT database, "user", id, label[1], since, until, number > 1, label[7], label[8], steps_before, label[9],
-		label[10], to_timestamp(nullif(analyzed_ms, 0) / 1000.0)
+		label[10], to_timestamp(nullif(analyzed_ms, 0) / 1000.0), before_at
 	FROM listed WHERE since < $2 AND coalesce(until, last_at + interval '2 days') > $1
 $$;
 COMMENT ON FUNCTION haops_internal.plans IS 'source of haops.plan_history(), for these statements; {}: for all';
@@ -70,7 +74,7 @@ AS $$
 		haops_internal.steps_beyond(steps_before, steps),
 		CASE WHEN is_change THEN haops_internal.steps_beyond(steps, steps_before) END,
 		CASE WHEN is_change
-			THEN (haops_internal.ddl_before(database, since, concat_ws(' ', steps, steps_before))).query END,
+			THEN (haops_internal.ddl_before(database, before_at, since, concat_ws(' ', steps, steps_before))).query END,
 		advice, plan, note, t.query
 	FROM plan LEFT JOIN haops_internal.history_texts((SELECT min(since) FROM plan), $2,
 		ARRAY(SELECT queryid FROM plan)) t ON t.id = queryid
