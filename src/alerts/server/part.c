@@ -39,7 +39,7 @@ ha_alert_part(HaStatus *status)
 	HaGateView view;
 
 	if (ha_guc_monitor && !ha_preflight_member)
-		return RecoveryInProgress() ? HA_ALERT_REST : HA_ALERT_LEAD;
+		return RecoveryInProgress() ? HA_ALERT_OWN_DISKS : HA_ALERT_LEAD;
 	if (!ha_guc_monitor || !ha_shmem_status(status) || !status->has_config || status->role == HA_ROLE_HELD)
 		return HA_ALERT_REST;
 	if (RecoveryInProgress())

@@ -11,8 +11,9 @@
 
 typedef enum HaAlertPart
 {
-	HA_ALERT_REST,	  /* it neither acknowledges commits nor is a standby, or pg_haops.monitor is off */
-	HA_ALERT_OBSERVE, /* a standby */
+	HA_ALERT_REST,		/* it neither acknowledges commits nor is a standby, or pg_haops.monitor is off */
+	HA_ALERT_OBSERVE,	/* a standby */
+	HA_ALERT_OWN_DISKS, /* A standby without a cluster has no leader that asks it, see own_disks.h. */
 	HA_ALERT_LEAD
 } HaAlertPart;
 

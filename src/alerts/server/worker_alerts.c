@@ -22,6 +22,7 @@
 #include "notify/pure/rule_traits.h"
 #include "alerts/server/claim.h"
 #include "alerts/server/databases.h"
+#include "alerts/server/own_disks.h"
 #include "alerts/server/part.h"
 #include "alerts/server/results.h"
 #include "alerts/server/runs.h"
@@ -195,6 +196,7 @@ forget(void)
 	quiet_until_us = 0;
 	ha_book_forget();
 	ha_results_forget();
+	ha_own_disks_forget();
 	ha_databases_forget();
 	ha_alert_forget_rules();
 	installed = false;
@@ -227,18 +229,12 @@ turn(void)
 			change_part(HA_ALERT_REST);
 		if (!ha_guc_monitor)
 			ha_silences_withdraw();
-		else if (!ha_preflight_member) /* a standby without a cluster reports a lost upstream */
-		{
-			if (ha_alert_installed())
-				ha_silences_publish(&status);
-			else
-				ha_silences_withdraw();
-		}
 		return TURN_MS;
 	}
 	if (!installed && !ha_alert_installed())
 	{
 		ha_silences_withdraw();
+		ha_own_disks_withdraw();
 		return ha_interval_us(HA_INTERVAL_EXTENSION_SCAN) / HA_US_PER_MS;
 	}
 	if (now != part)
@@ -249,6 +245,11 @@ turn(void)
 		ha_silences_publish(&status);
 	if (now != HA_ALERT_LEAD && is_due(status.pg.blocks != 0 || status.leader == 0))
 		ha_silences_publish(&status);
+	if (now == HA_ALERT_OWN_DISKS)
+	{
+		ha_own_disks_turn(ha_alert_node(&status));
+		return TURN_MS;
+	}
 	evaluated = ha_runs_watch();
 	return now == HA_ALERT_LEAD ? lead(evaluated) : TURN_MS;
 }

@@ -14,6 +14,7 @@
 #include "status/pure/cluster_event.h"
 #include "replication/walreceiver.h"
 #include "alerts/server/eval.h"
+#include "alerts/server/own_disks.h"
 #include "alerts/server/part.h"
 #include "alerts/server/runs.h"
 #include "runtime/server/intervals.h"
@@ -63,6 +64,7 @@ turn(void)
 	static HaStatus status;
 	HaAlertPart now = ha_alert_part(&status);
 	HaUs wait_us;
+	List *rules;
 
 	if (!ha_runs_newest())
 		proc_exit(0);
@@ -72,12 +74,13 @@ turn(void)
 		forget();
 		ha_eval_all_due();
 	}
-	if (now == HA_ALERT_REST || (now == HA_ALERT_OBSERVE && replays_again()))
+	if (now == HA_ALERT_REST || (now != HA_ALERT_LEAD && replays_again()))
 		return TURN_MS;
 	if (!installed && !ha_alert_installed())
 		return ha_interval_us(HA_INTERVAL_EXTENSION_SCAN) / HA_US_PER_MS;
 	installed = true;
-	if (ha_eval_due(ha_alert_rules(), now == HA_ALERT_LEAD, &wait_us) && ha_runs_newest())
+	rules = now == HA_ALERT_OWN_DISKS ? ha_own_disks_rules() : ha_alert_rules();
+	if (ha_eval_due(rules, now == HA_ALERT_LEAD, &wait_us) && ha_runs_newest())
 	{
 		ha_eval_publish();
 		ha_shmem_wake(&ha_shmem->alerts_proc);

@@ -6,6 +6,7 @@
 
 #include "runtime/server/shmem.h"
 #include "notify/server/outgoing.h"
+#include "status/pure/disks.h"
 
 typedef struct HaNotifyShmem
 {
@@ -22,6 +23,8 @@ typedef struct HaNotifyShmem
 	HaOutboxSilences silences[2];
 
 	/* Written by the alerts worker. */
+	HaBox disks_box;
+	HaDiskReport disks[2];
 	pg_atomic_uint64 alerts_round_us;	/* BOOTTIME of the end of its last round */
 	pg_atomic_uint64 alerts_waiting_us; /* wall time since which the oldest critical notification waits; 0 = none */
 } HaNotifyShmem;

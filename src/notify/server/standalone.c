@@ -12,6 +12,7 @@
 #include "member/spool.h"
 #include "notify/server/guc_sender.h"
 #include "notify/server/sender.h"
+#include "notify/server/shmem.h"
 #include "notify/server/stream_sample.h"
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/shmem.h"
@@ -103,6 +104,21 @@ watch_streams(HaUs now_us)
 	ha_web_board_streams(&streams, starting);
 }
 
+/* The alerts worker has looked at the disks, so one that hangs cannot hold up the sender here. */
+static void
+watch_disks(void)
+{
+	HaDiskReport report = {.complete = true}; /* On a primary, the alert rule reports the disks. */
+	HaEventRecord event;
+
+	if (!ha_guc_monitor)
+		return;
+	if (RecoveryInProgress())
+		(void) ha_box_read(&ha_notify_shmem->disks_box, ha_notify_shmem->disks, &report, sizeof(report));
+	for (int i = 0; i < HA_DISKS_MAX && ha_disks_event(&report, event_log(), streams.server, &event); i++)
+		add_event(event);
+}
+
 int
 ha_standalone_turn(const char *cluster, HaNow now)
 {
@@ -124,6 +140,7 @@ ha_standalone_turn(const char *cluster, HaNow now)
 	{
 		round_us = now.boot_us + ROUND_MS * HA_US_PER_MS;
 		watch_streams(now.boot_us);
+		watch_disks();
 	}
 	wait_ms = ha_sender_serve(&status, event_log(), cluster, now);
 	while (ha_shmem_hear(&record)) /* the marks of what was just delivered */

@@ -1,6 +1,6 @@
 /*
  * standalone.h: the sender's turn on a server without a cluster. There is no ha worker, so the sender keeps the events,
- * watches replication, and supplies the web process.
+ * watches replication and the disks of a standby, and supplies the web process.
  */
 #ifndef HA_NOTIFY_SERVER_STANDALONE_H
 #define HA_NOTIFY_SERVER_STANDALONE_H

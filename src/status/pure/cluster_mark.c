@@ -133,8 +133,8 @@ ha_cluster_event_stays(HaEventLog log, const HaClusterEvent *event)
 		if (next->kind == HA_NOTE_OPENED && next->term > record->term)
 			stays = type->lasts == HA_UNTIL_ENDED ||
 				(type->lasts == HA_UNTIL_MEMBER_LEADS && next->key.origin != record->member);
-		else if (own && next > record && type->ended_by != HA_EV_UNKNOWN)
-			stays = next->code != type->ended_by;
+		else if (own && next > record)
+			stays = is_still_stuck(event) ? next->code != type->ended_by : !ha_event_ends(next, record);
 	}
 	return stays;
 }

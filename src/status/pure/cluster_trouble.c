@@ -190,7 +190,17 @@ ha_cluster_event_is_open(HaEventLog log, const HaClusterEvent *event)
 	return false;
 }
 
-/* An event of a server that was sent, and whose type names this one as its end. */
+static bool
+is_ended_before(const HaEventRecord *beginning, const HaEventRecord *end)
+{
+	for (const HaEventRecord *record = beginning + 1; record < end; record++)
+		if (ha_event_ends(record, beginning))
+			return true;
+	return false;
+}
+
+/* An event of a server that was sent, and whose type names this one as its end. A disk may have two: one is critical.
+ */
 static void
 find_named_end(HaEventLog log, HaClusterEvent *event)
 {
@@ -204,11 +214,14 @@ find_named_end(HaEventLog log, HaClusterEvent *event)
 			continue;
 		record = find_record(log, &key);
 		if (record == NULL || record >= event->record || key.origin != event->record->key.origin ||
-			ha_event_type(record->code)->ended_by != event->record->code)
+			!ha_event_ends(event->record, record))
 			continue;
 		told.since_us = record->key.wall_us;
-		event->ended[0] = told;
-		event->ended_count = 1;
+		if (!ha_event_type(record->code)->of_disk)
+			event->ended_count = 0;
+		else if (is_ended_before(record, event->record) || event->ended_count == HA_CLUSTER_EVENT_ENDED_MAX)
+			continue;
+		event->ended[event->ended_count++] = told;
 		event->mended = true;
 	}
 }

@@ -336,6 +336,17 @@ format(const HaEventRecord *record, HaLanguage language, bool brief)
 	return message;
 }
 
+bool
+ha_event_ends(const HaEventRecord *end, const HaEventRecord *beginning)
+{
+	const HaEventType *type = ha_event_type(beginning->code);
+
+	if (!type->of_disk)
+		return type->ended_by != HA_EV_UNKNOWN && type->ended_by == end->code;
+	return ha_event_type(end->code)->of_disk && end->severity == HA_SEVERITY_INFO &&
+		beginning->severity != HA_SEVERITY_INFO && ha_event_arg_is(end, 1, ha_event_arg(beginning, 1).text);
+}
+
 HaEventText
 ha_event_message(const HaEventRecord *record, HaLanguage language)
 {

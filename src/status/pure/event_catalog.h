@@ -62,6 +62,7 @@ typedef struct HaEventType
 	bool local;		   /* a silence of its member covers it */
 	uint32_t explains; /* the blocks of its member whose cause it names */
 	bool restarts;	   /* its member is about to restart */
+	bool of_disk;	   /* Argument 1 is a path. An INFO event of this sort ends the others about the same path. */
 	HaEventDuration lasts;
 	HaEventCode ended_by;				  /* a later event of the same member */
 	const char *title[HA_LANGUAGE_COUNT]; /* for its card, as in notify/pure/card_event.c; NULL = general words */
@@ -108,6 +109,9 @@ extern void ha_note_text(const HaNote *note, const char *member_name, char *text
 
 extern HaEventText ha_event_arg(const HaEventRecord *record, int position);
 extern bool ha_event_arg_is(const HaEventRecord *record, int position, const char *value);
+
+/* True if `end`, a later event of the same member, is the end that the type of `beginning` names. */
+extern bool ha_event_ends(const HaEventRecord *end, const HaEventRecord *beginning);
 
 /* 0 for an argument that does not begin with a digit. */
 extern uint64_t ha_event_number(const HaEventRecord *record, int position);

@@ -425,6 +425,28 @@
 	  .title = {"the other server at a member's address is gone", "成员地址上的其他服务器已消失"}, \
 	  .advice = {"Nothing to do.", "无需处理。"}) \
 	X(AUTO_CLONE_ENDED, HA_EVENT_KIND_SERVER, WARNING, "pg_haops.auto_clone has given up: %1", \
-	  "pg_haops.auto_clone 已放弃：%1", .explains = HA_BLOCKS_REJOIN | HA_BLOCK_WAL_REMOVED)
+	  "pg_haops.auto_clone 已放弃：%1", .explains = HA_BLOCKS_REJOIN | HA_BLOCK_WAL_REMOVED) \
+	X(DISK_FILLING, HA_EVENT_KIND_SERVER, WARNING, "the disk of %1 on standby $2 is $3 full, %4 left", \
+	  "备库 %2 上 %1 所在磁盘已用 %3，剩余 %4", .sent = true, .of_disk = true, .lasts = HA_UNTIL_ENDED, \
+	  .title = {"a disk of standby %o is filling up", "备库 %o 的磁盘空间不足"}, \
+	  .advice = {"When the disk is full, the standby stops. Check for retained WAL, temporary files and logs.", \
+				 "磁盘写满后，备库会停止。请检查保留的 WAL、临时文件和日志。"}) \
+	X(DISK_CRITICAL, HA_EVENT_KIND_SERVER, CRITICAL, \
+	  "standby $2 is running out of space: the disk of %1 is $3 full, %4 left", \
+	  "备库 %2 的空间即将耗尽：%1 所在磁盘已用 %3，剩余 %4", .of_disk = true, .lasts = HA_UNTIL_ENDED, \
+	  .title = {"a disk of standby %o is almost full", "备库 %o 的磁盘即将写满"}, \
+	  .advice = {"When the disk is full, the standby stops. Free or add space now, but delete nothing in pg_wal.", \
+				 "磁盘写满后，备库会停止。请立即清理或扩容，但不要删除 pg_wal 中的文件。"}) \
+	X(DISK_FINE, HA_EVENT_KIND_SERVER, INFO, "standby $2 has enough space again: the disk of %1 is $3 full, %4 left", \
+	  "备库 %2 的空间已恢复：%1 所在磁盘已用 %3，剩余 %4", .sent = true, .of_disk = true, \
+	  .title = {"a disk of standby %o has enough space again", "备库 %o 的磁盘空间已恢复"}, \
+	  .advice = {"Nothing to do.", "无需处理。"}) \
+	X(DISK_UNWATCHED, HA_EVENT_KIND_SERVER, INFO, "server $2 no longer reports the disk of %1 as a standby", \
+	  "服务器 %2 不再以备库身份报告 %1 所在磁盘", .sent = true, .of_disk = true, \
+	  .title = {"%o no longer reports a disk as a standby", "%o 不再以备库身份报告某个磁盘"}, \
+	  .advice = \
+		  {"The disk may still be full. The server was promoted, so that the alert rule takes over; or the " \
+		   "rule was disabled, or the path is no longer used.", \
+		   "磁盘空间可能仍然不足。该服务器已提升为主库，改由告警规则负责；也可能是规则已停用，或该路径已不再使用。"})
 
 #endif

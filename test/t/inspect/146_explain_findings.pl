@@ -130,7 +130,7 @@ sql(q{CREATE TABLE coded AS SELECT i::varchar(9) AS code, i FROM generate_series
 is(found("SELECT a.i FROM coded a JOIN codes b ON a.code = $_->[0]", "max($offer)"), $_->[1], "a join by $_->[0]")
   for [ 'b.code', 'CREATE INDEX CONCURRENTLY ON public.coded (code)' ], [ 'b.padded', '' ], [ 'b.code COLLATE "POSIX"',
 	'' ];
-sql('CREATE SCHEMA tenant; CREATE TABLE tenant.coded (i int)');
+sql('CREATE SCHEMA tenant; GRANT USAGE ON SCHEMA tenant TO alice; CREATE TABLE tenant.coded (i int)');
 like(found('SELECT code FROM coded WHERE i = 1', "count($offer), max(advice) FILTER (WHERE finding ~ 'index')"),
 	qr/^0\|other schemas have/, 'no statement where the name may mean another table');
 is(found('SELECT code FROM public.coded WHERE i = 1', "count($offer)"), 1, 'unless its schema is written');
@@ -169,7 +169,8 @@ sql('SET ROLE alice; SELECT a AS gone_one FROM gone');
 my $gone = sql("SELECT queryid FROM pg_stat_statements WHERE query LIKE '%gone_one%'");
 sql('DROP TABLE gone');
 is(sql("SELECT finding, severity, figure FROM haops.explain_findings($gone)"),
-	'not planned|not checked|relation "gone" does not exist', 'ST16 what can not be planned is said');
+	'not planned|not checked|relation "gone" does not exist: it may be a temporary table, or have been dropped or renamed',
+	'ST16 what can not be planned is said');
 
 SKIP:
 {

@@ -280,4 +280,61 @@ sql("CREATE TABLE q (id bigserial PRIMARY KEY) PARTITION BY RANGE (id); CREATE T
 	CREATE TABLE of_q1 (x int REFERENCES q1); SELECT setval('q_id_seq', 2147483647)");
 is(sql(q{SELECT "column", round(percent) FROM haops.sequences WHERE sequence = 'q_id_seq'}),
 	"public.of_q1.x|100\npublic.q.id|0", 'a narrow key to a partition');
+
+# ---- Statements as applications write them ----
+
+sql(q{CREATE SCHEMA sales AUTHORIZATION app; CREATE SCHEMA closed; CREATE TABLE closed.rental (customer int);
+	SET ROLE app; SET search_path = sales; CREATE TYPE mood AS ENUM ('good');
+	CREATE TABLE rental AS SELECT i::bigint AS id, i % 9000 AS customer, md5(i::text)::uuid AS token, now() AS at,
+		md5(i::text)::varchar AS note FROM generate_series(1, 30000) i;
+	CREATE TABLE line (id bigint PRIMARY KEY, gone int, token uuid, mood mood); ALTER TABLE line DROP gone; ANALYZE rental});
+sql('SELECT pg_stat_statements_reset()');
+sql("SET ROLE app; SET search_path = sales; $_") for 'SELECT max(at) FROM rental WHERE customer = 7',
+  "/*controller='rentals',route='%2Fa%3Bb'*/ SELECT min(at) FROM rental WHERE customer = 7 /*action='index'*/";
+my @ids = split /\n/, sql("SELECT queryid FROM pg_stat_statements WHERE query ~ 'FROM rental'");
+my $advice = "SELECT statement, advice FROM haops.explain_findings(%s) WHERE finding = 'missing index'";
+is(scalar @ids, 2, 'a statement with tags, and one without');
+like(sql(sprintf $advice, $_), qr/^CREATE INDEX.* sales.rental \(customer\)/, 'the only usable schema is found') for @ids;
+like(sql("SELECT search_path, note FROM haops.explain($ids[0])"), qr/^sales, .*assumed to have schema "sales"/, 'and named');
+sql('CREATE SCHEMA a_tenant AUTHORIZATION app; SET ROLE app; CREATE TABLE a_tenant.rental (LIKE sales.rental)');
+like(sql("SELECT note FROM haops.explain($ids[0])"), qr/schema "sales", one of 2/, 'of several, a large one is taken');
+like(sql(sprintf $advice, $ids[0]), qr/^\|other schemas have.*sales.rental/, 'and the advice has a condition');
+
+sql('DROP SCHEMA public CASCADE');
+like(sql("SET ROLE pg_monitor; SELECT plan FROM haops.explain($ids[0])"), qr/Seq Scan on rental/,
+	'a plan needs neither the schema public nor the extension pg_stat_statements');
+
+# A driver declares the types of its parameters, which psql cannot do. So these texts are put in place of the counters.
+sql(q{CREATE SCHEMA public; CREATE EXTENSION pg_stat_statements; CREATE TABLE texts (queryid bigint, query text);
+	CREATE OR REPLACE FUNCTION haops_internal.statement_counters(texts boolean, OUT counters jsonb) RETURNS SETOF jsonb
+	LANGUAGE sql AS $$SELECT to_jsonb(t) || jsonb_build_object('userid', 'app'::regrole::oid, 'dbid', d.oid)
+		FROM public.texts t, pg_database d WHERE d.datname = current_database()$$});
+my @statements = split /\n/, <<'SQL';
+SELECT * FROM rental WHERE id = ANY($1)
+SELECT * FROM rental WHERE token IN (SELECT unnest($1)) AND customer = $2
+SELECT * FROM rental WHERE (id, token) IN (SELECT * FROM unnest($1, $2))
+SELECT r.* FROM unnest($1) WITH ORDINALITY AS u(token, n) JOIN rental r USING (token) ORDER BY n
+SELECT * FROM unnest($1, $2)
+INSERT INTO line SELECT * FROM unnest($1, $2, $3) ON CONFLICT (id) DO UPDATE SET token = excluded.token
+INSERT INTO line (token, id) SELECT unnest($1), unnest($2) RETURNING id
+UPDATE rental r SET at = u.at FROM unnest($1, $2) AS u(token, at) WHERE r.token = u.token
+WITH wanted AS (SELECT unnest($1) AS token) DELETE FROM line l USING wanted w WHERE l.token = w.token
+UPDATE rental SET at = v.at FROM (VALUES ($1, $2), ($3, $4)) AS v(token, at) WHERE rental.token = v.token
+UPDATE rental SET at = CASE id WHEN $1 THEN $2 WHEN $3 THEN $4 END WHERE id IN ($5, $6)
+SELECT * FROM rental WHERE token = ANY(ARRAY[$1, $2])
+SELECT * FROM rental WHERE (cardinality($1) = $3 OR token = ANY($1)) AND ($2 IS NULL OR at > $2)
+SELECT * FROM rental WHERE ($1 IS NULL OR customer = $1) ORDER BY array_position($2, token)
+select r1_0.id from rental r1_0 where ($1 is null or r1_0.customer=$2) and upper(r1_0.note) like upper($3) escape $5 fetch first $4 rows only
+SELECT * FROM rental WHERE $3=$4 AND note LIKE concat($5, $1, $6) AND at >= to_date($2, $7)
+SELECT $2 AS one FROM "rental" WHERE "rental"."customer" = $1 LIMIT $3 FOR UPDATE OF "rental" /*application='Shop'*/
+UPDATE "rental" SET "customer" = (CASE WHEN ("rental"."id" = $1) THEN $2 ELSE $3 END)::integer WHERE "rental"."id" IN ($4)
+SELECT "sales"."line"."id" FROM "sales"."line" WHERE ("mood" = CAST($1::text AS "mood") AND $4=$5) LIMIT $2 OFFSET $3
+WITH rental AS (SELECT * FROM rental WHERE at > now() - $1::interval) SELECT date_trunc($2, at), count(*) FROM rental GROUP BY 1
+SQL
+while (my ($id, $text) = each @statements)
+{
+	is(sql("INSERT INTO texts VALUES ($id, \$q\$$text\$q\$);
+		SELECT CASE state WHEN 'planned' THEN state ELSE note END FROM haops.explain($id)"), 'planned', $text);
+}
+like(sql('SELECT note FROM haops.explain(1)'), qr/\$1 is assumed to be of type uuid\[\]/, 'an assumed type is noted');
 done_testing();

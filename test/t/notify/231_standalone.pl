@@ -94,4 +94,34 @@ $cluster->stop('n1');
 ok(until_card(qr/standby 127.0.0.1 is lost/), 'a standby without a name is known by its address');
 is(cards(), 7, 'nothing else was sent');
 
+# ---- The disk of a standby; n2 is the primary now ----
+
+sub set_rule { return $cluster->sql('n2', "UPDATE haops.alert_rule SET $_[0] WHERE name = 'disk_used'") }
+sub disk_cards { return scalar grep { $_->{body} =~ /a disk of standby/ } $story->receiver->taken('webhook') }
+
+my $silence = $cluster->sql('n2', q{SELECT haops.silence('1 h', 'test', '{"rule": "disk_used", "severity": "warning"}')});
+set_rule(q{enabled = true, every = '1 s', keep_firing_for = '0', threshold = 0, end_threshold = 0,
+	critical_threshold = NULL});
+$cluster->start('n1');
+my $observed = q{SELECT haops_internal.alert_observed()::jsonb -> 0 ->> 'at_us'};
+my %seen;
+$cluster->until_true(sub { $seen{ $cluster->sql_or_error('n1', $observed) // '' } = 1; keys %seen > 4 }, 'evaluations');
+is(disk_cards(), 0, 'a silence of the rule covers the disk of a standby');
+$cluster->sql('n2', "SELECT haops.unsilence($silence)");
+like(until_card(qr/a disk of standby \S+ is filling up/)->{body}, qr{the disk of /.* is [\d.]+% full, \d+ \w+ left},
+	'afterwards the standby reports it, with its path and figures');
+$cluster->stop('n1');
+$cluster->start('n1');
+set_rule('critical_threshold = 0.001');
+ok(until_card(qr/a disk of standby \S+ is almost full/), 'and when it is critical');
+is(disk_cards(), 2, 'neither further evaluations nor a restart repeat a card');
+set_rule('threshold = 100, critical_threshold = NULL, end_threshold = 100');
+like(until_card(qr/has enough space again/)->{body}, qr/"resolved"/, 'the end is sent');
+set_rule('threshold = 0, end_threshold = 0');
+until_card(qr/a disk of standby \S+ is filling up/, 2);
+$cluster->sql('n1', 'SELECT pg_promote()');
+ok(until_card(qr/no longer reports a disk/), 'a promotion hands the disk over');
+ok($cluster->until_true(sub { $cluster->sql('n1', "SELECT count(*) FROM haops.alerts WHERE rule = 'disk_used'") }, 'alert'),
+	'to the rule');
+
 done_testing();

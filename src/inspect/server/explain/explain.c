@@ -18,6 +18,7 @@
 #include "catalog/pg_type.h"
 #include "commands/dbcommands.h"
 #include "commands/explain.h"
+#include "commands/extension.h"
 #include "executor/spi.h"
 #include "funcapi.h"
 #include "miscadmin.h"
@@ -34,8 +35,6 @@
 #include HA_EXPLAIN_STATE_HEADER
 
 PG_FUNCTION_INFO_V1(ha_api_explain);
-
-#define INSTALLED "SELECT FROM pg_catalog.pg_extension AS e WHERE e.extname = 'pg_stat_statements'"
 
 #define FROM_COUNTERS \
 	"SELECT DISTINCT ON (r.dbid, r.userid) r.userid, r.dbid, r.query," \
@@ -121,33 +120,58 @@ find_statements(int64 queryid)
 	return recorded->numvals > 0 ? recorded : counted;
 }
 
+/* Returns NULL if the library has no entry for this database that the caller may see. */
+static HaStatement *
+read_library(int64 queryid, int *count)
+{
+	List *entries = ha_explain_library_read(queryid);
+	HaStatement *statements;
+
+	if (entries == NIL)
+		return NULL;
+	*count = list_length(entries);
+	statements = palloc(sizeof(HaStatement) * *count);
+	for (int i = 0; i < *count; i++)
+	{
+		const HaStatement *entry = list_nth(entries, i);
+
+		statements[i] = ha_explain_statement_of(entry->userid, entry->text);
+		statements[i].blocks = entry->blocks;
+		statements[i].spilled = entry->spilled;
+	}
+	return statements;
+}
+
 HaStatement *
 ha_explain_read(int64 queryid, int *count)
 {
 	MemoryContext context = CurrentMemoryContext;
+	bool installed = OidIsValid(get_extension_oid("pg_stat_statements", true));
 	HaStatement *statements;
+	HaStatement *counted = NULL;
 	SPITupleTable *rows;
 
 	ha_catalog_require_supported();
 	SPI_connect();
 	rows = find_statements(queryid);
-	if (rows->numvals == 0 && !ha_catalog_is_embedded &&
-		(SPI_execute(INSTALLED, true, 1) != SPI_OK_SELECT || SPI_processed == 0))
-		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("pg_stat_statements is not installed in database \"%s\"", get_database_name(MyDatabaseId)),
-				errhint("Add pg_stat_statements to shared_preload_libraries, restart the server, and run CREATE "
-						"EXTENSION pg_stat_statements."));
-	if (rows->numvals == 0)
-		ereport(ERROR, errcode(ERRCODE_UNDEFINED_OBJECT),
-				errmsg("no statement has the queryid %lld", (long long) queryid),
-				errhint("See haops_brief.slow_statements. The entry may have been evicted or reset. Statements of"
-						" other roles are visible to members of pg_read_all_stats."));
 	*count = (int) rows->numvals;
 	statements = MemoryContextAllocZero(context, sizeof(HaStatement) * rows->numvals);
 	for (int i = 0; i < *count; i++)
 		fill(&statements[i], rows->vals[i], rows->tupdesc, context);
 	SPI_finish();
-	return statements;
+	if (!installed && ha_explain_library_is_loaded() && (*count == 0 || statements[0].text == NULL))
+		counted = read_library(queryid, count);
+	if (*count == 0 && !installed && !ha_catalog_is_embedded && !ha_explain_library_is_loaded())
+		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("pg_stat_statements is not installed in database \"%s\"", get_database_name(MyDatabaseId)),
+				errhint("Add pg_stat_statements to shared_preload_libraries, restart the server, and run CREATE "
+						"EXTENSION pg_stat_statements."));
+	if (*count == 0)
+		ereport(ERROR, errcode(ERRCODE_UNDEFINED_OBJECT),
+				errmsg("no statement has the queryid %lld", (long long) queryid),
+				errhint("See haops_brief.slow_statements. The entry may have been evicted or reset. Statements of"
+						" other roles are visible to members of pg_read_all_stats."));
+	return counted != NULL ? counted : statements;
 }
 
 HaStatement
@@ -295,6 +319,21 @@ ha_explain_print(HaPlans *plans, void *arg)
 		out->data[--out->len] = '\0';
 }
 
+typedef struct Shown
+{
+	StringInfoData plan;
+	char *search_path;
+} Shown;
+
+static void
+show(HaPlans *plans, void *arg)
+{
+	Shown *shown = arg;
+
+	ha_explain_print(plans, &shown->plan);
+	shown->search_path = MemoryContextStrdup(plans->result, plans->search_path);
+}
+
 /* haops.explain(queryid bigint) */
 Datum
 ha_api_explain(PG_FUNCTION_ARGS)
@@ -306,20 +345,20 @@ ha_api_explain(PG_FUNCTION_ARGS)
 	for (int i = 0; i < count; i++)
 	{
 		HaStatement *statement = &statements[i];
-		StringInfoData plan;
+		Shown shown = {.search_path = statement->search_path};
 		HaRow row = {0};
 		char *note = "";
 		char *reason = ha_explain_forbidden(statement);
 
-		initStringInfo(&plan);
+		initStringInfo(&shown.plan);
 		if (reason == NULL)
-			reason = ha_explain_plan(statement, ha_explain_print, &plan, &note);
+			reason = ha_explain_plan(statement, show, &shown, &note);
 		ha_row_add_text(&row, ha_explain_user(statement));
 		ha_row_add_text(&row, statement->database);
 		ha_row_add_text(&row, reason == NULL ? "planned" : "refused");
-		ha_row_add_text(&row, reason == NULL ? plan.data : NULL);
+		ha_row_add_text(&row, reason == NULL ? shown.plan.data : NULL);
 		ha_row_add_text(&row, reason == NULL ? note : reason);
-		ha_row_add_text(&row, statement->search_path);
+		ha_row_add_text(&row, shown.search_path);
 		ha_row_add_text(&row, statement->text);
 		ha_row_put(fcinfo, &row);
 	}

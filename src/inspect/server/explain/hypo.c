@@ -41,6 +41,8 @@ create_index(void *arg)
 	Hypo *hypo = arg;
 	Const *index = makeConst(TEXTOID, -1, InvalidOid, -1, CStringGetTextDatum(hypo->index), false, false);
 
+	if (OidIsValid(hypo->oid)) /* The index outlives an attempt that has failed. */
+		return;
 	ha_extension_call(hypo->create, index, keep_oid, hypo);
 	if (!OidIsValid(hypo->oid))
 		elog(ERROR, "HypoPG did not create an index");

@@ -321,7 +321,7 @@ ha_explain_index_for_join(Join *join, int side, Scan *scan, Oid relation)
 /* ---- Whether it is that table ---- */
 
 static bool
-has_namesake(Oid relation, char *name)
+has_namesake(Oid relation, char *name, Oid role)
 {
 	Relation classes = table_open(RelationRelationId, AccessShareLock);
 	ScanKeyData key;
@@ -335,7 +335,10 @@ has_namesake(Oid relation, char *name)
 	{
 		Form_pg_class class = (Form_pg_class) GETSTRUCT(tuple);
 
-		found = class->oid != relation && class->oid >= FirstNormalObjectId && class->relkind == RELKIND_RELATION;
+		found = class->oid != relation && class->oid >= FirstNormalObjectId &&
+			(class->relkind == RELKIND_RELATION || class->relkind == RELKIND_PARTITIONED_TABLE ||
+			 class->relkind == RELKIND_MATVIEW) &&
+			ha_explain_may_use_schema(role, class->relnamespace);
 	}
 	systable_endscan(scan);
 	table_close(classes, AccessShareLock);
@@ -351,7 +354,7 @@ ha_explain_index_doubt(const HaStatement *statement, HaFinding *finding)
 	if (finding->statement == NULL || name == NULL || schema == NULL ||
 		strstr(statement->text, finding->object) != NULL ||
 		strstr(statement->text, psprintf("\"%s\".\"%s\"", schema, name)) != NULL ||
-		!has_namesake(finding->relation, name))
+		!has_namesake(finding->relation, name, statement->userid))
 		return;
 	finding->advice = psprintf("other schemas have a table of the same name, and a session may set its own "
 							   "search_path; if the statement uses this table, run %s",

@@ -39,11 +39,12 @@ typedef struct HaStatement
 typedef struct HaPlans
 {
 	const HaStatement *statement;
-	const char *text;	  /* that was planned */
-	Query *query;		  /* as it was analyzed */
-	List *plans;		  /* of PlannedStmt */
-	int stands;			  /* calls of functions that parameters stand for */
-	MemoryContext result; /* where what outlives the plans is to lie */
+	const char *text;		 /* that was planned */
+	const char *search_path; /* This is the role's, after the schemas that had to be assumed. */
+	Query *query;			 /* as it was analyzed */
+	List *plans;			 /* of PlannedStmt */
+	int stands;				 /* calls of functions that parameters stand for */
+	MemoryContext result;	 /* where what outlives the plans is to lie */
 } HaPlans;
 
 /* ---- explain.c ---- */
@@ -77,6 +78,27 @@ ha_explain_plan(const HaStatement *statement, void (*use)(HaPlans *plans, void *
 
 /* True if the last planning failed because of a lock or the time limit, so that a later one may succeed. */
 extern bool ha_explain_timed_out;
+
+/* Adds an assumption to a note. */
+extern void ha_explain_note(StringInfo note, const char *assumption);
+
+/* ---- library.c ---- */
+
+extern bool ha_explain_library_is_loaded(void);
+
+/* Returns a HaStatement for each role in this database, with only its userid, text, blocks and spilled. */
+extern List *ha_explain_library_read(int64 queryid);
+
+/* ---- schemas.c, parameters.c; both run as the role of the statement, and execute no function of a user ---- */
+
+/* Returns the schemas that the search_path lacks for this statement, as its first elements, or NULL; and notes them. */
+extern char *ha_explain_schemas(RawStmt *statement, StringInfo note);
+
+/* True if the role has USAGE on the schema, and that is not a temporary one. */
+extern bool ha_explain_may_use_schema(Oid role, Oid schema);
+
+/* Returns the types of `*count` parameters, with InvalidOid for those that are left to the parser. */
+extern Oid *ha_explain_parameter_types(RawStmt *statement, int *count);
 
 /* ---- shape.c ---- */
 

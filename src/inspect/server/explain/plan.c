@@ -4,8 +4,9 @@
  * This happens in a read-only subtransaction with time limits, which is always rolled back, together with its locks,
  * settings and user.
  *
- * Unqualified names are resolved with the search_path of the role in this database; temporary tables come last. A
- * hostile schema can only spoil the plan, because no function in it is executed (guard.c).
+ * Unqualified names are resolved with the search_path of the role in this database; temporary tables come last.
+ * Schemas that this path lacks are put before it (schemas.c). A hostile schema can only spoil the plan, because no
+ * function in it is executed (guard.c).
  */
 #include "runtime/server/compat.h"
 
@@ -40,7 +41,10 @@
 #define RESTRICTED (SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION)
 
 /* How often a type may be guessed and the text analyzed again. */
-#define ATTEMPTS_MAX 8
+#define ATTEMPTS_MAX 10
+
+/* A bulk statement has thousands of parameters. */
+#define NOTED_TYPES_MAX 6
 
 #define CALLS_NESTED_MAX 2
 
@@ -51,11 +55,21 @@ typedef struct Attempt
 	int count;
 	bool last; /* nothing more is guessed */
 	bool regrouped;
+	bool repeated;
+	bool infers;  /* The parse tree is asked for types (parameters.c). */
+	Oid *assumed; /* These types were not found by the parser; InvalidOid stands for the others. */
+	int assumed_count;
 	StringInfoData note;
 	const char *text; /* of the statement */
 } Attempt;
 
 bool ha_explain_timed_out = false;
+
+void
+ha_explain_note(StringInfo note, const char *assumption)
+{
+	appendStringInfo(note, "%s%s", note->len > 0 ? "; " : "", assumption);
+}
 
 /* ---- Settings ---- */
 
@@ -67,15 +81,20 @@ pin(const char *name, const char *value)
 }
 
 static void
-pin_settings(const HaStatement *statement)
+pin_path(HaPlans *plans, const char *path)
 {
-	const char *path = statement->search_path;
-
-	XactReadOnly = true; /* until the subtransaction ends, which brings the old value back */
+	plans->search_path = path;
 	pin("search_path",
 		strstr(path, "pg_temp") != NULL ? path :
 			path[0] == '\0'				? "pg_temp" :
 										  psprintf("%s, pg_temp", path));
+}
+
+static void
+pin_settings(HaPlans *plans)
+{
+	XactReadOnly = true; /* until the subtransaction ends, which brings the old value back */
+	pin_path(plans, plans->statement->search_path);
 	ha_workers_use_owners_planner();
 	pin("row_security", "on");
 	pin("pg_stat_statements.track", "none");
@@ -153,8 +172,7 @@ parameter_for(Node *node, const char *words, Stand *stand)
 	param->paramtypmod = -1;
 	param->paramcollid = exprCollation(node);
 	param->location = -1;
-	appendStringInfo(&stand->attempt->note, "%s$%d stands for %s", stand->attempt->note.len > 0 ? "; " : "",
-					 param->paramid, words);
+	ha_explain_note(&stand->attempt->note, psprintf("$%d stands for %s", param->paramid, words));
 	return (Node *) param;
 }
 
@@ -213,15 +231,30 @@ check_access_of(Node *node, Oid *role)
 	return query_tree_walker((Query *) node, check_access_of, role, 0);
 }
 
+static void
+infer_types(Attempt *attempt, RawStmt *raw)
+{
+	attempt->assumed = ha_explain_parameter_types(raw, &attempt->assumed_count);
+	attempt->count = attempt->assumed_count;
+	attempt->types = palloc0(sizeof(Oid) * (attempt->count + 1));
+	memcpy(attempt->types, attempt->assumed, sizeof(Oid) * attempt->count);
+}
+
 /* The queries that are to be planned. Runs nothing. */
 static List *
 analyze(HaPlans *plans, Attempt *attempt)
 {
 	RawStmt *raw = ha_explain_parse(plans->text);
-	Query *query = parse_analyze_varparams(raw, plans->text, &attempt->types, &attempt->count, NULL);
+	char *schemas = ha_explain_schemas(raw, &attempt->note);
 	Oid role = plans->statement->userid;
+	Query *query;
 	List *queries;
 
+	if (schemas != NULL)
+		pin_path(plans, plans->search_path[0] != '\0' ? psprintf("%s, %s", schemas, plans->search_path) : schemas);
+	if (attempt->infers && attempt->assumed == NULL)
+		infer_types(attempt, raw);
+	query = parse_analyze_varparams(raw, plans->text, &attempt->types, &attempt->count, NULL);
 	if (query->commandType == CMD_UTILITY)
 		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("the statement is a utility command, which has no plan"));
@@ -272,7 +305,7 @@ attempt_once(HaPlans *plans, Attempt *attempt, void (*before)(void *arg), void (
 		GetUserIdAndSecContext(&user, &security);
 		(void) NewGUCNestLevel();
 		SetUserIdAndSecContext(plans->statement->userid, security | RESTRICTED);
-		pin_settings(plans->statement);
+		pin_settings(plans);
 		ha_limit_begin(HA_EXPLAIN_LIMIT_MS);
 		if (before != NULL)
 			before(arg);
@@ -331,8 +364,8 @@ guess(Attempt *attempt, Oid known_as, const char *after, Oid type)
 		if (attempt->types[i] == known_as && (after == NULL || stands_after(attempt->text, after, i + 1)))
 		{
 			attempt->types[i] = type;
-			appendStringInfo(&attempt->note, "%s$%d is assumed to be of type %s", attempt->note.len > 0 ? "; " : "",
-							 i + 1, format_type_be(type));
+			if (i < attempt->assumed_count)
+				attempt->assumed[i] = type;
 			guessed = true;
 		}
 	}
@@ -350,6 +383,14 @@ guess_numbers(Attempt *attempt, const ErrorData *error)
 	return strstr(error->message, "text") == NULL && guess(attempt, DATEOID, "-", INT4OID);
 }
 
+static bool
+is_about_types(const ErrorData *error)
+{
+	return error->sqlerrcode == ERRCODE_AMBIGUOUS_FUNCTION || error->sqlerrcode == ERRCODE_AMBIGUOUS_PARAMETER ||
+		error->sqlerrcode == ERRCODE_INDETERMINATE_DATATYPE || error->sqlerrcode == ERRCODE_UNDEFINED_FUNCTION ||
+		error->sqlerrcode == ERRCODE_DATATYPE_MISMATCH;
+}
+
 /*
  * True when the error may be cured by a type: integer for what is added or listed, text for what takes anything. A
  * constant in a list of its own, as in VALUES or in a subquery, becomes text when nothing says otherwise: where that
@@ -358,8 +399,12 @@ guess_numbers(Attempt *attempt, const ErrorData *error)
 static bool
 guess_types(Attempt *attempt, const ErrorData *error)
 {
+	if (is_about_types(error) && !attempt->infers)
+		return attempt->infers = true;
 	switch (error->sqlerrcode)
 	{
+		case ERRCODE_AMBIGUOUS_PARAMETER: /* In "$1 IS NULL OR id = $1" the parser has learned the type too late. */
+			return !attempt->repeated && (attempt->repeated = true);
 		case ERRCODE_AMBIGUOUS_FUNCTION:
 			return guess(attempt, UNKNOWNOID, NULL, INT4OID);
 		case ERRCODE_INDETERMINATE_DATATYPE:
@@ -369,14 +414,14 @@ guess_types(Attempt *attempt, const ErrorData *error)
 			if (guess_numbers(attempt, error))
 				return true;
 			attempt->last = true;
-			return guess(attempt, TEXTOID, NULL, INT4OID) || guess(attempt, DATEOID, NULL, INT4OID);
+			return guess(attempt, TEXTARRAYOID, NULL, INT4ARRAYOID) || guess(attempt, TEXTOID, NULL, INT4OID) ||
+				guess(attempt, DATEOID, NULL, INT4OID);
 		case ERRCODE_GROUPING_ERROR:
 			if (attempt->regrouped)
 				return false;
-			appendStringInfo(&attempt->note,
-							 "%sexpressions that resemble a GROUP BY expression are assumed to have the same "
-							 "constants",
-							 attempt->note.len > 0 ? "; " : "");
+			ha_explain_note(&attempt->note,
+							"expressions that resemble a GROUP BY expression are assumed to have the same "
+							"constants");
 			return attempt->regrouped = true;
 		default:
 			return false;
@@ -392,10 +437,55 @@ note_integers(Attempt *attempt)
 	for (int i = 0; i < attempt->count; i++)
 		some |= attempt->types[i] == INT2OID || attempt->types[i] == INT4OID || attempt->types[i] == INT8OID;
 	if (some)
-		appendStringInfo(&attempt->note,
-						 "%sparameters compared with an integer are assumed to be integers: a value such as "
-						 "5.0 would not use an index",
-						 attempt->note.len > 0 ? "; " : "");
+		ha_explain_note(&attempt->note,
+						"parameters compared with an integer are assumed to be integers: a value such as "
+						"5.0 would not use an index");
+}
+
+static void
+note_types(Attempt *attempt)
+{
+	int count = 0;
+
+	for (int i = 0; i < attempt->assumed_count; i++)
+	{
+		if (OidIsValid(attempt->assumed[i]) && ++count <= NOTED_TYPES_MAX)
+			ha_explain_note(&attempt->note,
+							psprintf("$%d is assumed to be of type %s", i + 1,
+									 format_type_extended(attempt->assumed[i], -1, FORMAT_TYPE_ALLOW_INVALID)));
+	}
+	if (count > NOTED_TYPES_MAX)
+		ha_explain_note(&attempt->note,
+						psprintf("further parameters with an assumed type: %d", count - NOTED_TYPES_MAX));
+}
+
+/* PostgreSQL's message alone would puzzle a reader who knows that the statement has run. */
+static char *
+reason_of(const ErrorData *error, const Attempt *attempt)
+{
+	const char *message = error->message != NULL ? error->message : "unknown error";
+
+	if (is_about_types(error) && attempt->count > 0)
+		return psprintf("%s: the cause may be the type of a parameter that replaces a constant", message);
+	switch (error->sqlerrcode)
+	{
+		case ERRCODE_GROUPING_ERROR:
+		case ERRCODE_INVALID_COLUMN_REFERENCE:
+			return psprintf("%s: pg_stat_statements replaced constants with parameters, so two equal expressions now "
+							"differ; the statement could be planned if GROUP BY or ORDER BY used the column's number "
+							"or name",
+							message);
+		case ERRCODE_UNDEFINED_TABLE:
+			return psprintf("%s: it may be a temporary table, or have been dropped or renamed", message);
+		case ERRCODE_UNDEFINED_COLUMN:
+			return psprintf("%s: the table may have changed, or the name is a variable of a function", message);
+		case ERRCODE_SYNTAX_ERROR:
+			return psprintf("%s: the text that pg_stat_statements keeps is not valid SQL", message);
+		case ERRCODE_LOCK_NOT_AVAILABLE:
+			return pstrdup("another session holds a lock on a table or index of the statement");
+		default:
+			return pstrdup(message);
+	}
 }
 
 char *
@@ -439,19 +529,12 @@ ha_explain_plan_after(const HaStatement *statement, void (*before)(void *arg), v
 	}
 	ha_explain_timed_out = error != NULL &&
 		(error->sqlerrcode == ERRCODE_QUERY_CANCELED || error->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE);
+	note_types(&attempt);
 	note_integers(&attempt);
 	MemoryContextSwitchTo(result);
 	*note = pstrdup(attempt.note.data);
 	if (error != NULL)
-		reason = pstrdup(error->message != NULL ? error->message : "unknown error");
-	if (error != NULL &&
-		(error->sqlerrcode == ERRCODE_GROUPING_ERROR || error->sqlerrcode == ERRCODE_INVALID_COLUMN_REFERENCE))
-		reason = psprintf("%s: pg_stat_statements replaced constants with parameters, so two equal expressions now "
-						  "differ; the statement could be planned if GROUP BY or ORDER BY used the column's number "
-						  "or name",
-						  reason);
-	else if (error != NULL && error->sqlerrcode == ERRCODE_UNDEFINED_FUNCTION && attempt.count > 0)
-		reason = psprintf("%s: the cause may be the type of a parameter that replaces a constant", reason);
+		reason = reason_of(error, &attempt);
 	MemoryContextDelete(context);
 	return reason;
 }

@@ -143,7 +143,9 @@ without_constants(const char *reason, const char *text)
 	char *redacted = palloc(size);
 
 	ha_redact(text, true, redacted, size);
-	return strcmp(redacted, text) == 0 ? reason : "the statement could not be planned, and its text has constants";
+	return strcmp(redacted, text) == 0 ?
+		reason :
+		"the reason could quote a constant of the statement, so only haops.explain() shows it";
 }
 
 static void
