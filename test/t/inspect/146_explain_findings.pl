@@ -169,7 +169,8 @@ sql('SET ROLE alice; SELECT a AS gone_one FROM gone');
 my $gone = sql("SELECT queryid FROM pg_stat_statements WHERE query LIKE '%gone_one%'");
 sql('DROP TABLE gone');
 is(sql("SELECT finding, severity, figure FROM haops.explain_findings($gone)"),
-	'not planned|not checked|relation "gone" does not exist: it may be a temporary table, or have been dropped or renamed',
+	'not planned|not checked|relation "gone" does not exist: it may be a temporary table, '
+	  . 'or have been dropped or renamed',
 	'ST16 what can not be planned is said');
 
 SKIP:

@@ -287,15 +287,18 @@ sql(q{CREATE SCHEMA sales AUTHORIZATION app; CREATE SCHEMA closed; CREATE TABLE 
 	SET ROLE app; SET search_path = sales; CREATE TYPE mood AS ENUM ('good');
 	CREATE TABLE rental AS SELECT i::bigint AS id, i % 9000 AS customer, md5(i::text)::uuid AS token, now() AS at,
 		md5(i::text)::varchar AS note FROM generate_series(1, 30000) i;
-	CREATE TABLE line (id bigint PRIMARY KEY, gone int, token uuid, mood mood); ALTER TABLE line DROP gone; ANALYZE rental});
+	CREATE TABLE line (id bigint PRIMARY KEY, gone int, token uuid, mood mood);
+	ALTER TABLE line DROP gone; ANALYZE rental});
 sql('SELECT pg_stat_statements_reset()');
 sql("SET ROLE app; SET search_path = sales; $_") for 'SELECT max(at) FROM rental WHERE customer = 7',
   "/*controller='rentals',route='%2Fa%3Bb'*/ SELECT min(at) FROM rental WHERE customer = 7 /*action='index'*/";
 my @ids = split /\n/, sql("SELECT queryid FROM pg_stat_statements WHERE query ~ 'FROM rental'");
 my $advice = "SELECT statement, advice FROM haops.explain_findings(%s) WHERE finding = 'missing index'";
 is(scalar @ids, 2, 'a statement with tags, and one without');
-like(sql(sprintf $advice, $_), qr/^CREATE INDEX.* sales.rental \(customer\)/, 'the only usable schema is found') for @ids;
-like(sql("SELECT search_path, note FROM haops.explain($ids[0])"), qr/^sales, .*assumed to have schema "sales"/, 'and named');
+like(sql(sprintf $advice, $_), qr/^CREATE INDEX.* sales.rental \(customer\)/,
+	'the only usable schema is found') for @ids;
+like(sql("SELECT search_path, note FROM haops.explain($ids[0])"), qr/^sales, .*assumed to have schema "sales"/,
+	'and named');
 sql('CREATE SCHEMA a_tenant AUTHORIZATION app; SET ROLE app; CREATE TABLE a_tenant.rental (LIKE sales.rental)');
 like(sql("SELECT note FROM haops.explain($ids[0])"), qr/schema "sales", one of 2/, 'of several, a large one is taken');
 like(sql(sprintf $advice, $ids[0]), qr/^\|other schemas have.*sales.rental/, 'and the advice has a condition');
@@ -324,12 +327,13 @@ UPDATE rental SET at = CASE id WHEN $1 THEN $2 WHEN $3 THEN $4 END WHERE id IN (
 SELECT * FROM rental WHERE token = ANY(ARRAY[$1, $2])
 SELECT * FROM rental WHERE (cardinality($1) = $3 OR token = ANY($1)) AND ($2 IS NULL OR at > $2)
 SELECT * FROM rental WHERE ($1 IS NULL OR customer = $1) ORDER BY array_position($2, token)
-select r1_0.id from rental r1_0 where ($1 is null or r1_0.customer=$2) and upper(r1_0.note) like upper($3) escape $5 fetch first $4 rows only
+select r1_0.id from rental r1_0 where ($1 is null or r1_0.customer=$2) fetch first $3 rows only
+select r1_0.id from rental r1_0 where upper(r1_0.note) like upper($1) escape $2
 SELECT * FROM rental WHERE $3=$4 AND note LIKE concat($5, $1, $6) AND at >= to_date($2, $7)
 SELECT $2 AS one FROM "rental" WHERE "rental"."customer" = $1 LIMIT $3 FOR UPDATE OF "rental" /*application='Shop'*/
-UPDATE "rental" SET "customer" = (CASE WHEN ("rental"."id" = $1) THEN $2 ELSE $3 END)::integer WHERE "rental"."id" IN ($4)
+UPDATE "rental" SET "customer" = (CASE WHEN ("rental"."id" = $1) THEN $2 ELSE $3 END)::integer WHERE "id" IN ($4)
 SELECT "sales"."line"."id" FROM "sales"."line" WHERE ("mood" = CAST($1::text AS "mood") AND $4=$5) LIMIT $2 OFFSET $3
-WITH rental AS (SELECT * FROM rental WHERE at > now() - $1::interval) SELECT date_trunc($2, at), count(*) FROM rental GROUP BY 1
+WITH rental AS (SELECT * FROM rental WHERE at > now() - $1::interval) SELECT date_trunc($2, at) FROM rental GROUP BY 1
 SQL
 while (my ($id, $text) = each @statements)
 {

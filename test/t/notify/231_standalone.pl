@@ -99,11 +99,12 @@ is(cards(), 7, 'nothing else was sent');
 sub set_rule { return $cluster->sql('n2', "UPDATE haops.alert_rule SET $_[0] WHERE name = 'disk_used'") }
 sub disk_cards { return scalar grep { $_->{body} =~ /a disk of standby/ } $story->receiver->taken('webhook') }
 
-my $silence = $cluster->sql('n2', q{SELECT haops.silence('1 h', 'test', '{"rule": "disk_used", "severity": "warning"}')});
+my $silence = $cluster->sql('n2',
+	q{SELECT haops.silence('1 h', 'test', '{"rule": "disk_used", "severity": "warning"}')});
 set_rule(q{enabled = true, every = '1 s', keep_firing_for = '0', threshold = 0, end_threshold = 0,
 	critical_threshold = NULL});
 $cluster->start('n1');
-my $observed = q{SELECT haops_internal.alert_observed()::jsonb -> 0 ->> 'at_us'};
+my $observed = q{SELECT haops_internal.alert_observed()::jsonb -> 'results' -> 0 ->> 'at_us'};
 my %seen;
 $cluster->until_true(sub { $seen{ $cluster->sql_or_error('n1', $observed) // '' } = 1; keys %seen > 4 }, 'evaluations');
 is(disk_cards(), 0, 'a silence of the rule covers the disk of a standby');
@@ -121,7 +122,7 @@ set_rule('threshold = 0, end_threshold = 0');
 until_card(qr/a disk of standby \S+ is filling up/, 2);
 $cluster->sql('n1', 'SELECT pg_promote()');
 ok(until_card(qr/no longer reports a disk/), 'a promotion hands the disk over');
-ok($cluster->until_true(sub { $cluster->sql('n1', "SELECT count(*) FROM haops.alerts WHERE rule = 'disk_used'") }, 'alert'),
-	'to the rule');
+ok($cluster->until_true(sub { $cluster->sql('n1', "SELECT count(*) FROM haops.alerts WHERE rule = 'disk_used'") },
+		'an alert'), 'to the rule');
 
 done_testing();

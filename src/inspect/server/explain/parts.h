@@ -47,6 +47,13 @@ typedef struct HaPlans
 	MemoryContext result;	 /* where what outlives the plans is to lie */
 } HaPlans;
 
+/* Adds an assumption to the note of a plan. */
+static inline void
+ha_explain_note(StringInfo note, const char *assumption)
+{
+	appendStringInfo(note, "%s%s", note->len > 0 ? "; " : "", assumption);
+}
+
 /* ---- explain.c ---- */
 
 /* All that ran the statement, of this database first. An error when there is none. Needs no SPI connection. */
@@ -78,9 +85,6 @@ ha_explain_plan(const HaStatement *statement, void (*use)(HaPlans *plans, void *
 
 /* True if the last planning failed because of a lock or the time limit, so that a later one may succeed. */
 extern bool ha_explain_timed_out;
-
-/* Adds an assumption to a note. */
-extern void ha_explain_note(StringInfo note, const char *assumption);
 
 /* ---- library.c ---- */
 

@@ -65,12 +65,6 @@ typedef struct Attempt
 
 bool ha_explain_timed_out = false;
 
-void
-ha_explain_note(StringInfo note, const char *assumption)
-{
-	appendStringInfo(note, "%s%s", note->len > 0 ? "; " : "", assumption);
-}
-
 /* ---- Settings ---- */
 
 static void
