@@ -5,9 +5,11 @@
 
 #include "alerts/server/outcome.h"
 
+#include "access/xlog.h"
 #include "alerts/server/book.h"
 #include "catalog/pg_type_d.h"
 #include "runtime/server/monitor_query.h"
+#include "runtime/server/workers.h"
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
 
@@ -24,15 +26,17 @@ static const char rows_query[] =
 
 /* ---- Writing ---- */
 
-/* The labels of a row that is no alert are nobody's business. */
+/* The labels of a row that is no alert are nobody's business, except for own_disks.h, which has no stored alerts. */
 static void
 add_row(StringInfo json, const HaFinding *finding)
 {
+	bool labelled = finding->level >= HA_LEVEL_LINGERS || (!ha_preflight_member && RecoveryInProgress());
+
 	appendStringInfoString(json, json->data[json->len - 1] == '[' ? "{" : ",{");
 	ha_book_json(json, "value", finding->value);
 	appendStringInfo(json, ",\"key\":" INT64_FORMAT ",\"level\":%d,\"since_us\":" INT64_FORMAT ",\"labels\":{",
 					 (int64) finding->key, (int) finding->level, finding->since_us);
-	for (uint32 i = 0; finding->level >= HA_LEVEL_LINGERS && i < finding->label_count; i++)
+	for (uint32 i = 0; labelled && i < finding->label_count; i++)
 		ha_book_json(json, finding->label[i].name, finding->label[i].value);
 	appendStringInfoString(json, "}}");
 }
