@@ -69,7 +69,7 @@ disk_of(const HaFinding *finding)
 	else
 		snprintf(disk.path, sizeof(disk.path), "...%s", path + length - (sizeof(disk.path) - sizeof("...")));
 	for (char *at = disk.path; *at != '\0'; at++)
-		*at = *at >= ' ' && *at <= '~' ? *at : '?';
+		*at = (char) (*at >= ' ' && *at <= '~' ? *at : '?');
 	snprintf(disk.used, sizeof(disk.used), "%.4g%%", finding->value != NULL ? strtod(finding->value, NULL) : 0);
 	strlcpy(disk.free, label_of(finding, "free"), sizeof(disk.free));
 	return disk;

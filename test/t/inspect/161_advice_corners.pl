@@ -303,7 +303,9 @@ sql('CREATE SCHEMA a_tenant AUTHORIZATION app; SET ROLE app; CREATE TABLE a_tena
 like(sql("SELECT note FROM haops.explain($ids[0])"), qr/schema "sales", one of 2/, 'of several, a large one is taken');
 like(sql(sprintf $advice, $ids[0]), qr/^\|other schemas have.*sales.rental/, 'and the advice has a condition');
 
-sql('DROP SCHEMA public CASCADE');
+sql(q{SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity
+	WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()});
+sql("SET lock_timeout = '10 s'; DROP SCHEMA public CASCADE");
 like(sql("SET ROLE pg_monitor; SELECT plan FROM haops.explain($ids[0])"), qr/Seq Scan on rental/,
 	'a plan needs neither the schema public nor the extension pg_stat_statements');
 

@@ -168,6 +168,7 @@ columns_of_item(Inference *inference, Node *item)
 	{
 		const Column *column = list_nth(inference->columns, i);
 
+		CHECK_FOR_INTERRUPTS();
 		alias = ((RangeVar *) item)->alias;
 		if (strcmp(column->table, ((RangeVar *) item)->relname) == 0)
 			columns = lappend(columns, new_column(column->name, list_copy(column->parameters)));
@@ -398,6 +399,15 @@ ha_explain_parameter_types(RawStmt *statement, int *count)
 	Inference inference = {0};
 
 	(void) find_sources(statement->stmt, &inference);
+
+	/* A WITH query may be read under an alias. */
+	for (int i = 0; i < list_length(inference.tables); i++)
+	{
+		RangeVar *table = list_nth(inference.tables, i);
+
+		if (table->alias != NULL && strcmp(table->alias->aliasname, table->relname) != 0)
+			inference.columns = list_concat(inference.columns, columns_of_item(&inference, (Node *) table));
+	}
 	inference.types = palloc0(sizeof(Oid) * (inference.count + 1));
 	(void) find_uses(statement->stmt, &inference);
 	(void) find_arrays(statement->stmt, &inference);
