@@ -33,7 +33,7 @@ API_SQL = runtime/server/00_header runtime/server/10_schema cluster/server/clust
 	alerts/server/classify alerts/server/alerts alerts/server/silences alerts/server/flow alerts/server/channels \
 	alerts/server/sessions alerts/server/causes alerts/server/baselines \
 	alerts/server/rules alerts/server/rules_data alerts/server/rules_backup \
-	report/server/report_statements report/server/report_parts report/server/report_databases \
+	$(addprefix report/server/report_,statements history parts merge databases figures summary tables chart) \
 	report/server/report report/server/brief \
 	upgrade/server/legacy_views upgrade/server/legacy_rules upgrade/server/rule_merge extension/server/99_grants
 # The update script has these around the parts of the install script.

@@ -17,6 +17,7 @@
 #define TRIES 3
 #define AGAIN_US (10 * HA_SECOND_US)
 #define FINDINGS_NAMED 5
+#define SENTENCES_TOLD 3
 
 static bool
 read_channel(const char *path, HaChannel *channel, HaFault *fault)
@@ -28,6 +29,21 @@ read_channel(const char *path, HaChannel *channel, HaFault *fault)
 		return ha_fault(fault, "see docs/alerting.md", "--send requires a channel file named NAME.conf");
 	return ha_channel_read(ha_path("%.*s.", (int) (file - path), path).text, ha_path("%.*s", length, file).text,
 						   channel, fault);
+}
+
+/* The summary leaves half of the room to the findings. An extension older than 1.2 has no summary. */
+static void
+add_summary(HaText *text, const json_t *summary, size_t most)
+{
+	for (size_t i = 0; i < json_array_size(summary) && i < SENTENCES_TOLD; i++)
+	{
+		const char *sentence = ha_json_text(json_array_get(summary, i), "message");
+
+		if (text->length + strlen(sentence) >= most)
+			continue;
+		ha_text_add_foreign(text, sentence, strlen(sentence));
+		ha_text_add(text, " ");
+	}
 }
 
 /* On a webhook it must not fire: nothing would ever end it. */
@@ -48,6 +64,7 @@ describe(const json_t *report, const HaChannel *channel, const HaCardContext *co
 		strcmp(worst, "warning") == 0						? HA_SEVERITY_WARNING :
 															  HA_SEVERITY_INFO;
 	ha_text_add(&summary, ha_json_text(report, "verdict"));
+	add_summary(&text, json_object_get(report, "summary"), sizeof(notification->description) / 2);
 	for (size_t i = 0; i < json_array_size(findings) && i < FINDINGS_NAMED; i++)
 	{
 		const json_t *finding = json_array_get(findings, i);

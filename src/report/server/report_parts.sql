@@ -1,10 +1,12 @@
 -- report_parts.sql: what one server gives to the inspection report. Each figure is read from a view.
 --
 -- A section has the code of its title, and a query; a column of type jsonb is a message. `each`: every member is asked,
--- else the leader alone. Some names of columns are drawn: share (0 to 1) as a bar, curve (the only one beside time) as
--- a line, plan as it is. The rows of section 35 become findings. $1: time of the last report; $2: free bytes then;
--- $3: the inspected database, NULL for all; $4 and $5: the period of events and alerts, by default since a report has
--- told them; $6: start of the period of the history; $7: the result of report_statements().
+-- else the leader alone. Numbers and columns are keys of the JSON report, so they stay; the name of a column also says
+-- how it is shown (report_figures.sql, report_tables.sql). The rows of section 35 become findings.
+--
+-- $1: time of the last report; $2: free bytes then; $3: the inspected database, NULL for all; $4 and $5: the period of
+-- events and alerts, by default since a report has told them; $6: start of the period of the history; $7: the result of
+-- report_statements(); $8: the start that was asked for, or NULL; $9: the sections that the last report has kept.
 --
 -- `previous` is what the last report has kept of itself, see report.sql. The program adds the object "request", which
 -- a 1.0 catalog ignores: "from" and "to"; "scope": "all" if other databases will be asked, and "objects" in those;
@@ -12,21 +14,13 @@
 --
 -- A part has its texts in both languages, not codes: the database that merges the parts may have another version.
 
-CREATE VIEW haops_internal.report_event AS
-	SELECT "time", member, e.kind, e.severity, e.code, e.discarded_commits,
-		pg_catalog.jsonb_build_object('en', e.message, 'zh', zh.message) AS message
-	FROM haops_internal.localized_events('en') WITH ORDINALITY AS e
-	LEFT JOIN haops_internal.localized_events('zh') WITH ORDINALITY AS zh USING (ordinality, "time", member)
-	ORDER BY ordinality DESC;
-COMMENT ON VIEW haops_internal.report_event IS 'haops.events, with messages in place of text';
-GRANT SELECT ON haops_internal.report_event TO pg_monitor, haops_operator;
-
 CREATE FUNCTION haops_internal.report_alert(id text, summary text) RETURNS jsonb
-LANGUAGE sql STABLE STRICT PARALLEL SAFE
+LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT jsonb_build_object('en', summary, 'zh', (
-		SELECT CASE worst ->> 'summary' WHEN $2 THEN worst ->> 'summary_zh' ELSE summary_zh END
+		SELECT haops_internal.with_statements(CASE haops_internal.with_statements(worst ->> 'summary', starts_at)
+			WHEN $2 THEN worst ->> 'summary_zh' ELSE summary_zh END, starts_at)
 		FROM haops_internal.alert WHERE alert_id = id))
 $$;
 COMMENT ON FUNCTION haops_internal.report_alert(text, text) IS 'the summary of an alert as a message';
@@ -34,7 +28,7 @@ COMMENT ON FUNCTION haops_internal.report_alert(text, text) IS 'the summary of a
 CREATE FUNCTION haops_internal.report_sections(
 	OUT number integer, OUT title text, OUT each boolean, OUT query text)
 RETURNS SETOF record
-LANGUAGE sql IMMUTABLE PARALLEL SAFE ROWS 30
+LANGUAGE sql IMMUTABLE PARALLEL SAFE ROWS 35
 SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $sections$ VALUES
@@ -42,25 +36,11 @@ AS $sections$ VALUES
 	SELECT member, haops_internal.msg_cluster(role) AS role, haops_internal.msg_cluster(state) AS state,
 		haops_internal.msg_cluster(sync) AS sync, address FROM haops.cluster $q$),
 (20, 'section.events', false, $q$
-	SELECT "time", member, message FROM (SELECT date_trunc('second', "time")::text AS "time", member,
-		CASE WHEN kind = 'hook' THEN haops_internal.msg('report.hook_failed') -- its output may have a secret
-			WHEN kind <> 'open' THEN message
-			WHEN lag(kind) OVER w = 'switchover' THEN haops_internal.msg('report.switchover', message)
-			WHEN lag(member) OVER w <> member THEN haops_internal.msg('report.failover', message)
-			ELSE message END AS message, "time" AS at
-	FROM haops_internal.report_event AS events
-	WHERE kind IN ('open', 'switchover', 'switchover-aborted', 'member', 'readiness')
-		OR code IN ('paused', 'resumed', 'config_readable', 'config_fit',
-			'settings_in_force', 'unstuck', 'archived', 'health_back')
-		OR severity = 'critical' OR severity = 'warning' AND kind IN ('server', 'hook')
-	WINDOW w AS (PARTITION BY kind ~ '^(open|switchover)' ORDER BY events."time") ORDER BY at DESC) e
-	WHERE at > $4 AND at <= $5
-	UNION ALL		-- HA_EVENTS_KEPT
-	SELECT date_trunc('second', min("time"))::text, NULL, haops_internal.msg('report.events_dropped')
-	FROM haops.events HAVING count(*) >= 256 AND min("time") > $4 $q$),
+	SELECT * FROM haops_internal.report_events($4, $5) $q$),
 (30, 'section.alerts', false, $q$
 	SELECT date_trunc('second', starts_at)::text AS "time", haops_internal.msg(severity) AS severity,
-		haops_internal.report_alert(alert_id, summary) AS message, date_trunc('second', lasted)::text AS duration
+		haops_internal.report_alert(alert_id, summary) AS message, date_trunc('second', lasted)::text AS duration,
+		rule, severity AS level
 	FROM haops.alert_history WHERE coalesce(ended_at, now()) > $4 AND starts_at <= $5 ORDER BY starts_at DESC $q$),
 (35, 'section.findings', false, $q$
 	SELECT 'alerts' AS "check", severity, haops_internal.msg('object.alert', rule) AS object,
@@ -109,18 +89,32 @@ AS $sections$ VALUES
 		FROM haops_internal.commit_history($6, $5, '1 s')
 		WHERE database = $3 OR $3 IS NULL GROUP BY 1) r WHERE rate >= 0) s
 	GROUP BY step ORDER BY step $q$),
+(62, 'section.load', false, $q$
+	SELECT * FROM haops_internal.report_load($6, $5, $8 IS NULL) $q$),
+(64, 'section.comparison', false, $q$
+	SELECT t.* FROM json_to_recordset(haops_internal.report_periods($6, $5, $3,
+			jsonb_path_query_first($9::jsonb, '$[*] ? (@.number == 64).rows[0]')))
+		AS t (since text, until text, recorded_ms numeric, transactions numeric, load numeric, statement_ms numeric,
+			errors numeric, deadlocks numeric, waited_ms numeric, connections numeric, growth_bytes numeric) $q$),
 (70, 'section.connections', true, $q$
 	SELECT used, "limit", active, idle, idle_in_transaction, percent / 100 AS share
 	FROM haops.connections WHERE scope = 'server' $q$),
+(72, 'section.applications', false, $q$
+	SELECT application, "user", database, member, peak, mean, active, idle_in_transaction
+	FROM haops.connection_history($6, $5) ORDER BY peak DESC, mean DESC LIMIT 10 $q$),
 (80, 'section.blockers', true, $q$
 	SELECT pid, application, blocked, date_trunc('second', longest_wait)::text AS duration,
-		left(haops_internal.without_strings(query),
-		300) AS statement
+		haops_internal.report_statement(query) AS statement
 	FROM haops.blockers $q$),
 (82, 'section.gaps', false, $q$
 	SELECT member, date_trunc('second', since)::text AS "time", date_trunc('second', until - since)::text AS duration,
-		haops_internal.msg('gap.' || replace(missing, ' ', '_')) AS kind
-	FROM haops.history_gaps($6, $5) ORDER BY until - since DESC LIMIT 10 $q$),
+		haops_internal.msg('gap.' || replace(missing, ' ', '_')) AS kind,
+		CASE WHEN missing = 'everything' AND since > began AND until < least($5, statement_timestamp())
+			THEN 'warning' END AS level
+	FROM coalesce($8, (SELECT greatest(min(since), $6) FROM haops_internal.history_of('load', $6, $5)
+			HAVING count(*) > 0)) AS began,
+		haops.history_gaps(began, $5)
+	WHERE $8 IS NOT NULL OR until - since >= '2 s' ORDER BY until - since DESC LIMIT 10 $q$),
 (84, 'section.waits', false, $q$
 	SELECT concat_ws(': ', wait_event_type, nullif(wait_event, wait_event_type)) AS wait_event,
 		round(seconds::numeric) AS seconds, share_percent / 100 AS share
@@ -129,35 +123,42 @@ AS $sections$ VALUES
 	SELECT date_trunc('second', min(started_at))::text AS "time", date_trunc('second', max(lasted))::text AS duration,
 		min(database::text) AS database, left(string_agg(DISTINCT target, ', '), 300) AS object,
 		min(blocker_application) AS application, sum(waits) AS waits,
-		left(haops_internal.without_strings(min(blocker_query)), 300) AS statement
+		round(1000 * extract(epoch FROM sum(waits_total))) AS waited_ms,
+		haops_internal.report_statement(min(blocker_query)) AS statement
 	FROM haops.lock_history($6, $5) GROUP BY member, blocking_id ORDER BY sum(waits_total) DESC LIMIT 10 $q$),
+(88, 'section.errors', false, $q$
+	SELECT * FROM haops_internal.report_errors($6, $5) $q$),
 (90, 'section.statements', false, $q$
 	SELECT * FROM json_to_recordset($7 -> 'listed')
-		AS (statement text, database text, calls bigint, mean_ms numeric, share float8) $q$),
+		AS (statement text, database text, calls bigint, mean_ms numeric, total_ms numeric, share float8, queryid text,
+			no_plan jsonb) $q$),
 (92, 'section.slower', false, $q$
-	SELECT left(haops_internal.without_strings(query), 300) AS statement, database, calls,
-		round(mean_ms::numeric, 2) AS mean_ms, round(baseline_mean_ms::numeric, 2) AS mean_ms_before
-	FROM haops.statement_changes($6, $5) WHERE mean_ms > 1.5 * baseline_mean_ms AND added_ms > 100
-	ORDER BY added_ms DESC LIMIT 5 $q$),
+	SELECT * FROM haops_internal.report_slower($6, $5) $q$),
+(93, 'section.plan_changes', false, $q$
+	SELECT * FROM haops_internal.report_plan_changes($6, $5) $q$),
 (95, 'section.index_advice', false, $q$
 	SELECT (array_agg(s.statement ORDER BY s.place))[1] AS statement, f.object,
-		coalesce(to_jsonb(f.statement), haops_internal.msg_cluster(f.advice)) AS fix
+		coalesce(to_jsonb(f.statement), haops_internal.msg_cluster(f.advice)) AS fix,
+		(array_agg(s.queryid::text ORDER BY s.place))[1] AS queryid
 	FROM haops_internal.report_planned($7) s, haops.explain_findings(s.queryid) f
 	WHERE f.finding = 'missing index' AND s."user" IN (f."user", quote_ident(f."user"))
 	GROUP BY 2, 3 ORDER BY min(s.place) $q$),
 (100, 'section.plans', false, $q$
 	SELECT s.statement,
-		coalesce(to_jsonb(left(replace(replace( -- a name may have an apostrophe
+		coalesce(no_plan, to_jsonb(left(replace(replace( -- a name may have an apostrophe
 			regexp_replace(e.plan, '("[^"]*")|''(?:[^'']|'''')*''', chr(92) || '1' || chr(1), 'g'),
-			'"' || chr(1), '"'), chr(1), '''...'''), 4000)),
-			haops_internal.msg_cluster(left(regexp_replace(e.note, '(: |value )".*', chr(92) || '1...'), 4000)))
-		AS plan
-	FROM (SELECT * FROM haops_internal.report_planned($7) WHERE place <= 5) s,
-		LATERAL (SELECT * FROM haops.explain(s.queryid) x -- another role may have another plan, and another text
+			'"' || chr(1), '"'), chr(1), '''...'''), 4000))) AS plan, s.queryid::text, no_plan
+	FROM haops_internal.report_planned($7) s
+	LEFT JOIN LATERAL (SELECT x.plan, coalesce( -- another role may have another plan, and another text
+				CASE WHEN x.query IS NOT NULL THEN haops_internal.report_no_plan(x.query) END,
+				CASE WHEN x.plan IS NULL THEN haops_internal.msg_cluster(
+						left(regexp_replace(x.note, '(: |value )".*', chr(92) || '1...'), 4000))
+					WHEN x.plan ~ '(?n)^ *(CTE |Conflict Arbiter).*["'']' -- names that are not quoted
+						THEN haops_internal.msg('plan.odd_names') END) AS obstacle
+			FROM haops.explain(s.queryid) x
 			WHERE s."user" IN (x."user", quote_ident(x."user")) AND x.database = current_database()
-				AND (x.query <> haops_internal.without_strings(x.query)) IS NOT true
-				AND (x.plan ~ '(?n)^ *(CTE |Conflict Arbiter).*["'']') IS NOT true -- names that are not quoted
-			ORDER BY plan IS NULL LIMIT 1) e
+			ORDER BY 2 NULLS FIRST LIMIT 1) e ON true,
+		coalesce(e.obstacle, CASE WHEN e.plan IS NULL THEN haops_internal.msg('plan.no_text') END) AS no_plan
 	ORDER BY s.place $q$),
 (110, 'section.disks', true, $q$
 	SELECT DISTINCT ON (d.filesystem) d.path, pg_size_pretty(d.total_bytes) AS size,
@@ -167,6 +168,10 @@ AS $sections$ VALUES
 		d.used_percent / 100 AS share
 	FROM haops.disk_space d, LATERAL (SELECT ($2 ->> d.path)::numeric - d.free_bytes) g (bytes)
 	ORDER BY d.filesystem, length(d.path) $q$),
+(118, 'section.growth', false, $q$
+	SELECT database, format('%I.%I', schema, "table") AS name, growth_bytes, bytes_before, bytes
+	FROM haops.table_growth($6, $5) WHERE growth_bytes > 0 AND (database = $3 OR $3 IS NULL)
+	ORDER BY growth_bytes DESC LIMIT 10 $q$),
 (120, 'section.tables', false, $q$
 	SELECT format('%I.%I', schema, "table") AS name, rows_estimated AS rows, pg_size_pretty(total_bytes) AS size,
 		total_bytes::numeric / nullif(sum(total_bytes) OVER (), 0) AS share
@@ -329,8 +334,8 @@ DECLARE
 	own pg_catalog.text := (SELECT m.member FROM haops_internal.data_members() m WHERE m.this_server);
 	home pg_catalog.text := coalesce(current_setting('pg_haops.database', true), current_database());
 	kept constant integer[] := '{30,35,180,190}';
-	of_history constant integer[] := '{60,82,84,86,92}';
-	of_period constant integer[] := '{82,92}';
+	of_history constant integer[] := '{60,62,64,72,82,84,86,88,92,93,118}';
+	of_statement_history constant integer[] := '{92,93}';
 	of_statements constant integer[] := '{90,95,100}';
 	scope pg_catalog.text := coalesce(previous #>> '{request,scope}', 'one');
 	period_from pg_catalog.timestamptz := previous #>> '{request,from}';
@@ -344,7 +349,6 @@ DECLARE
 BEGIN
 	FOR section IN SELECT * FROM haops_internal.report_sections() s WHERE (s.each OR NOT pg_is_in_recovery())
 		AND (of_database = current_database() OR s.number = ANY (kept))
-		AND (period_from IS NOT NULL OR s.number <> ALL (of_period))
 	LOOP
 		obstacle := NULL;
 		BEGIN
@@ -358,6 +362,9 @@ BEGIN
 			ELSIF section.number = ANY (of_history)
 				AND NOT EXISTS (SELECT FROM pg_settings WHERE name = 'pg_haops.state_directory') THEN
 				obstacle := haops_internal.msg('report.no_history');
+			ELSIF section.number = ANY (of_statement_history)
+				AND NOT EXISTS (SELECT FROM pg_settings WHERE name = 'pg_stat_statements.max') THEN
+				obstacle := haops_internal.msg('report.statements_not_loaded');
 			ELSIF section.number = ANY (of_statements) THEN
 				statements := coalesce(statements,
 					haops_internal.report_statements(history_from, period_to, period_from IS NULL,
@@ -371,7 +378,7 @@ BEGIN
 					previous -> 'free' -> own,
 					CASE WHEN scope <> 'all' THEN of_database ELSE previous #>> '{request,only}' END,
 					coalesce(period_from, coalesce(previous ->> 'unread_since', previous ->> 'time')::timestamptz,
-						history_from), period_to, history_from, statements;
+						history_from), period_to, history_from, statements, period_from, previous -> 'sections';
 			END IF;
 		EXCEPTION WHEN OTHERS THEN
 			obstacle := haops_internal.msg_cluster(left(SQLERRM, 300));
@@ -451,3 +458,8 @@ AS $$
 		ELSE haops_internal.report_rows(previous, current_database()) END) AS r (sections)
 $$;
 COMMENT ON FUNCTION haops_internal.report_part(json) IS 'the figures and findings of this server';
+
+GRANT EXECUTE ON FUNCTION haops_internal.report_alert(text, text), haops_internal.report_sections(),
+	haops_internal.report_object_sections(), haops_internal.report_object_checks(),
+	haops_internal.report_check_of(text), haops_internal.report_format(json, boolean),
+	haops_internal.report_rows(json, text), haops_internal.report_part(json) TO pg_monitor, haops_operator;

@@ -1,7 +1,31 @@
 -- report_statements.sql: chooses the statements that a report lists, and those that it plans.
 
+-- Comments go first, because the quotes of a sqlcommenter tag would pass for the start of a string.
+CREATE FUNCTION haops_internal.report_statement(query text) RETURNS text
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT haops_internal.abridge(haops_internal.without_strings(haops_internal.abridge(query, 2147483647)), 300)
+$$;
+COMMENT ON FUNCTION haops_internal.report_statement(text) IS
+'a statement as a report shows it: short, without comments, and up to its first string';
+
+-- The plan of a statement with a string, or the error of planning it, would have the values that follow the string.
+CREATE FUNCTION haops_internal.report_no_plan(query text) RETURNS jsonb
+LANGUAGE sql STABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+SET standard_conforming_strings = on
+AS $$
+	SELECT haops_internal.msg(CASE WHEN bare IS NULL THEN 'plan.no_text'
+		WHEN bare !~* '^[ (]*(select|with|update|delete|merge|insert.*\mselect)\M' THEN 'plan.other_kind'
+		WHEN bare <> haops_internal.without_strings(bare) THEN 'plan.has_string' END)
+	FROM haops_internal.abridge(query, 2147483647) AS bare
+$$;
+COMMENT ON FUNCTION haops_internal.report_no_plan(text) IS 'why a report does not plan this text; NULL: it does';
+
 -- The counters of pg_stat_statements have what is not sampled yet, but know only this server. With with_counters, a
 -- statement has the figures of the source that has seen more of it. Those of of_database are planned; NULL: of all.
+-- The history cuts a text at 4000 bytes, where an ORM may still be listing columns, so the longest text is taken.
 CREATE FUNCTION haops_internal.report_statements("from" timestamptz, "to" timestamptz, with_counters boolean,
 	of_database text) RETURNS json
 LANGUAGE plpgsql VOLATILE PARALLEL UNSAFE
@@ -17,7 +41,8 @@ BEGIN
 	RETURN (WITH counter AS MATERIALIZED (TABLE haops.slow_statements),
 		cost AS (
 			SELECT DISTINCT ON (database, "user", queryid, toplevel) database, "user", queryid, toplevel, calls,
-				total_ms, coalesce(query, max(query) OVER (PARTITION BY database, "user", queryid)) AS query
+				total_ms, CASE WHEN octet_length(query) < 3990 THEN query ELSE first_value(query) OVER (
+					PARTITION BY database, "user", queryid ORDER BY octet_length(query) DESC NULLS LAST) END AS query
 			FROM (SELECT database, quote_ident("user") AS "user", queryid, toplevel, sum(calls) AS calls,
 					sum(total_ms) AS total_ms, max(query) AS query
 				FROM haops.statement_activity("from", "to") WHERE has_history GROUP BY 1, 2, 3, 4
@@ -26,21 +51,27 @@ BEGIN
 				WHERE has_counters AND database IS NOT NULL) AS s
 			WHERE "user" !~ '^haops_(alerts|worker|replicator|backup)$'
 			ORDER BY database, "user", queryid, toplevel, total_ms DESC),
-		listed AS (
-			SELECT left(haops_internal.without_strings(left(query, 4000)), 300) AS statement, database, calls,
-				round((total_ms / nullif(calls, 0))::numeric, 2) AS mean_ms,
-				total_ms / nullif((SELECT sum(total_ms) FROM cost WHERE toplevel), 0) AS share
-			FROM (TABLE cost ORDER BY total_ms DESC LIMIT 10) AS c),
 		planned AS (
-			SELECT left(query, 300) AS statement, datid, "user", queryid
+			SELECT haops_internal.report_statement(query) AS statement, datid, "user", queryid
 			FROM (SELECT d.oid AS datid, "user", queryid, max(query) AS query
 				FROM cost JOIN pg_database d ON d.datname = database WHERE of_database IS NULL OR database = of_database
 				GROUP BY 1, 2, 3
 				ORDER BY "user" IN (SELECT oid::regrole::text FROM pg_roles WHERE rolsuper), sum(total_ms) DESC
 				OFFSET 0) AS c
-			WHERE query = haops_internal.without_strings(query) -- its plan, or an error, would have the values after it
-				AND query ~* '^([\s(]|/[*].*[*]/|--[^\n]*\n)*(select|with|update|delete|merge|insert.*\mselect)\M'
-			LIMIT 10)
+			WHERE haops_internal.report_no_plan(query) IS NULL
+			LIMIT 10),
+		listed AS (
+			SELECT haops_internal.report_statement(query) AS statement, database, calls,
+				round((total_ms / nullif(calls, 0))::numeric, 2) AS mean_ms, round(total_ms::numeric, 2) AS total_ms,
+				total_ms / nullif((SELECT sum(total_ms) FROM cost WHERE toplevel), 0) AS share,
+				nullif(queryid, 0)::text AS queryid,
+				CASE WHEN NOT EXISTS (SELECT FROM planned p
+						WHERE (p.datid, p."user", p.queryid) = (d.oid, c."user", c.queryid))
+					THEN coalesce(haops_internal.report_no_plan(query), haops_internal.msg(CASE
+						WHEN d.oid IS NULL THEN 'plan.database_gone'
+						WHEN database <> of_database THEN 'plan.other_database' ELSE 'plan.too_many' END)) END AS no_plan
+			FROM (TABLE cost ORDER BY total_ms DESC LIMIT 10) AS c LEFT JOIN pg_database d ON d.datname = database
+			ORDER BY c.total_ms DESC)
 		SELECT json_build_object('listed', (SELECT coalesce(json_agg(l), '[]') FROM listed l),
 			'planned', (SELECT coalesce(json_agg(p), '[]') FROM planned p)));
 END
@@ -78,6 +109,7 @@ $$;
 COMMENT ON FUNCTION haops_internal.report_statements_obstacle(json, boolean) IS
 'why the report cannot list statements; NULL: it can';
 
-GRANT EXECUTE ON FUNCTION haops_internal.report_statements(timestamptz, timestamptz, boolean, text),
+GRANT EXECUTE ON FUNCTION haops_internal.report_statement(text), haops_internal.report_no_plan(text),
+	haops_internal.report_statements(timestamptz, timestamptz, boolean, text),
 	haops_internal.report_planned(json), haops_internal.report_statements_obstacle(json, boolean)
 	TO pg_monitor, haops_operator;

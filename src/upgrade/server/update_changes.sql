@@ -32,7 +32,11 @@ ALTER TABLE haops_internal.index_seen DROP CONSTRAINT index_seen_pkey, ADD PRIMA
 
 -- These have other arguments now.
 DROP FUNCTION haops_internal.report_statements(timestamptz, timestamptz, boolean, boolean),
-	haops_internal.report_statements_obstacle(json, boolean, boolean);
+	haops_internal.report_statements_obstacle(json, boolean, boolean),
+	haops_internal.report_table(json, boolean, boolean), haops_internal.report_panel(text, text, boolean);
+
+-- haops_internal.report_chart and report_table have replaced these.
+DROP FUNCTION haops_internal.report_curve, haops_internal.report_cell;
 
 -- A role that the DBA has let read a view needs the functions that the view now calls.
 INSERT INTO haops_update.privilege

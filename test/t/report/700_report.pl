@@ -89,7 +89,7 @@ $cluster->until_true(sub { !sql("SELECT count(*) FROM haops.alerts WHERE rule IN
 sql("UPDATE haops.alert_rule SET every = '30 min' WHERE name = 'sequence_ends'");
 my $page = page();
 unlike($page, qr/<script|<link|<img|url\(|https?:/, 'the page runs nothing, and needs nothing');
-ok($page =~ /<h1>.*DROP INDEX.*CREATE INDEX.*<polyline/s, 'verdict, fix, undo and charts');
+ok($page =~ /<h1>.*<svg.*class="new-leader" d=.*DROP INDEX.*CREATE INDEX/s, 'verdict, chart, fix and undo');
 sql('ALTER TABLE cart SET LOGGED; CREATE UNLOGGED TABLE session (i int PRIMARY KEY)');
 $page = page();
 like($page, qr/public.session<\/b> <small>[^<]*new.*Gone since.*public.cart/s, 'the next one says what has changed');
@@ -121,8 +121,8 @@ for my $channel (qw(boss team))
 }
 my ($mail, $card, @more) = $post->receiver->taken;
 like($mail->{text}, qr/attached report.html: <!doctype html>.*public.session.*<\/html>/s, 'a mail has it attached');
-like($card->{text}, qr/warning: Inspection report: Running, with warnings \(\d+ warning.*public.session/s,
-	'a robot gets the verdict');
+like($card->{text}, qr/warning: Inspection report: Running, with warnings \(\d+ warning.*all is lost.*public.session/s,
+	'a robot gets the verdict, the summary and the findings');
 is(scalar @more, 0, 'and of a timer on every node only the leader\'s sends');
 
 my ($new, $temporary) = split /\|/, sql(q{BEGIN; CREATE TABLE twice (i int); CREATE TEMP TABLE kept (report text);
@@ -144,8 +144,8 @@ $json = decode_json(report(qw(--format json --database app)));
 is(join(', ', sort grep { /^(?!Settings)[A-Z]/ } map { $_->{name} // "" } @{ $json->{not_checked} }), '',
 	'on its own it has the alerts, backups and statements');
 my $chinese = report(qw(--format markdown --language zh --database app));
-like($chinese, qr/^\| n2 \| [^a-z|]+ \| [^a-z|]+ \|.*计划切换：/ms, 'roles, states and the history of failovers');
-unlike($chinese =~ s/^## 已触发的告警.*^## 未能检查的项目|pg\\_haops report|permission denied[^|]*|<!--.*//msgr,
+like($chinese, qr/计划切换：.*^\| n2 \| [^a-z|]+ \| [^a-z|]+ \|/ms, 'roles, states and the history of failovers');
+unlike($chinese =~ s/^\d+\. [^\n]*|^## 已触发的告警.*^## 未能检查的项目|pg\\_haops report|permission denied[^|]*|<!--.*//msgr,
 	qr/\b[a-z]+ [a-z]+ [a-z]+\b/, 'no English but an error of PostgreSQL');
 is(sql(q{BEGIN; DELETE FROM haops_internal.member_settings;
 	SELECT severity FROM haops.inspect() WHERE "check" = 'settings_drift'; ROLLBACK}), 'not checked',
@@ -186,6 +186,6 @@ like(report(qw(--format markdown)), qr/^\| n3 \|  \| the member did not answer/m
 	'a member that is down is a line in it');
 $cluster->stop('n2');
 $cluster->until_true(sub { $cluster->sql('n1', 'SELECT verdict FROM haops.readiness') eq 'no_majority' }, 'no leader');
-like(report(qw(--format markdown)), qr/no member accepts writes.*the leader was not queried/s,
-	'an outage is its first finding');
+like(report(qw(--format markdown)), qr/^1\. No member accepts writes now.*the leader was not queried/ms,
+	'an outage is its first sentence');
 done_testing();

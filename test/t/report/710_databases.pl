@@ -8,7 +8,8 @@ use Test::More;
 
 HaOps::shorten(HISTORY_FLUSH => 1000);
 my $server = HaOps->plain(options => "shared_preload_libraries = 'pg_stat_statements, pg_haops'\nwal_level = logical\n"
-	  . "pg_haops.statements_interval = 1s\nautovacuum = off\nmax_worker_processes = 16");
+	  . "pg_haops.statements_interval = 1s\nautovacuum = off\nmax_worker_processes = 16\npg_haops.health_interval = 1s\n"
+	  . "deadlock_timeout = 100ms\nmax_parallel_workers_per_gather = 0");
 my @to = ('-h', $server->dir, '-p', $server->node('n1')->{port});
 my $odd = '<b>it\'s';
 my $file = $server->dir . '/report.md';
@@ -116,8 +117,101 @@ subtest 'a period' => sub {
 		"$odd 0", 'and its namesake stays');
 
 	my $before = command(qw(report --format markdown --database shop --from 3h --to 2h));
-	like($before, qr/Gaps in the history[^#]*01:00:00.*most time\s+None/s, 'a period without history');
+	like($before, qr/No harm is known.*Nothing to show: [^\n]*most time.*## Gaps in the history[^#]*\| 1 h \|/s, 'a period without history');
 	like(command(qw(report --from 1h --to 2h)), qr/^2.*is empty/s, 'a reversed one');
 	like(command(qw(report --to 2h)), qr/^2.*needs --from/s, 'half of one');
 };
+
+sub markdown { my (@options) = @_; return command(qw(report --format markdown), @options) =~ tr/\\//dr }
+sub until_row { my ($from) = @_; return $server->until_true(sub { $shop->do("SELECT count(*) FROM $from") }, $from) }
+
+subtest 'statements of applications' => sub {
+	my $columns = join ', ', map { qq{"person"."attribute_$_"} } 1 .. 20;
+	my $began = $shop->do('SELECT now()');
+
+	psql('shop', 'SET ROLE app', 'CREATE TABLE person AS SELECT ' . join(', ', map { "g AS attribute_$_" } 1 .. 20)
+		  . ', g AS email, g AS phone FROM generate_series(1, 50000) g', 'ANALYZE person',
+		(map { "SELECT $columns FROM person WHERE $_" } 'email = 7', "phone = 7 /*action='hunter2'*/") x 10,
+		"SELECT pg_sleep(0.3) AS U&\"!0061\" UESCAPE '!'");
+	until_row("haops.statement_activity() WHERE query ~ 'pg_sleep.* AS U'");
+	my $report = markdown('--from', $began);
+	like($report, qr/^\| SELECT "person"."attribute_1", \.\.\. FROM person WHERE $_ = \$1 \| shop \| 10 \|.* -?\d{9,} \|/m,
+		"the statement by $_ has its condition and its queryid") for qw(email phone);
+	like($report, qr/CREATE INDEX[^\n]*\(phone\).*^> [^\n]*phone[^\n]*\n\n {4}Seq Scan/ms, 'a tag hides no advice or plan');
+	unlike($report, qr/hunter2/, 'and is not shown');
+	like($report, qr/^\| CREATE TABLE person.*only statements that search tables/m, 'a statement without a plan says why');
+	like(markdown(), qr/^\| SELECT pg_sleep.*UESCAPE \.\.\. .*has a string constant/m, 'so does one with a string');
+};
+
+subtest 'what hurt most' => sub {
+	my @read = ('SET ROLE app', ('SELECT count(*) FROM person WHERE email = 7') x 300);
+	my $calls = "FROM haops.statement_activity() WHERE query ~ 'count.* FROM person' HAVING sum(calls)";
+
+	$shop->do('CREATE INDEX by_email ON person (email); CREATE TABLE "<i>pay" (id int PRIMARY KEY CHECK (id > 0));
+		INSERT INTO "<i>pay" VALUES (1), (2)');
+	psql('shop', @read);
+	until_row("(SELECT $calls = 300) s, haops.plan_history() WHERE plan ~ 'by_email'");
+	$shop->do('DROP INDEX by_email');
+	psql('shop', @read, @read, @read, 'RESET ROLE', ('INSERT INTO "<i>pay" VALUES (-4242424)') x 1001,
+		"CREATE TABLE audit AS SELECT repeat('x', 1000) FROM generate_series(1, 21000)");
+	$holder->do('BEGIN; DELETE FROM "<i>pay" WHERE id = 1');
+	$waiter->do('BEGIN; UPDATE "<i>pay" SET id = id WHERE id = 2');
+	$waiter->begin('UPDATE "<i>pay" SET id = id WHERE id = 1');
+	until_row("pg_locks WHERE waitstart < clock_timestamp() - interval '1.5 s'");
+	$holder->error('DELETE FROM "<i>pay" WHERE id = 2');
+	$waiter->finish;
+	$_->do('ROLLBACK') for $holder, $waiter;
+	until_row($_) for "(SELECT $calls = 1200) s", "haops.error_history() WHERE sqlstate = '40P01'",
+	  q{haops.table_growth() WHERE "table" = 'audit' AND bytes > 24e6},
+	  "haops.plan_history() WHERE ddl = 'DROP INDEX by_email'";
+
+	my $report = markdown();
+	my ($summary) = $report =~ /## What hurt most(.*?)## Contents/s;
+	like($summary, qr/^\d\. $_/m, $_) for 'A statement in database shop took .* after DROP INDEX by_email.*email = \$1',
+	  'Clients got 1,0\d\d errors.*1,001.*23514', 'A deadlock canceled', 'Sessions waited [\d.]+ s in all for locks',
+	  'Table public.audit in database shop grew by 2\d MB', 'Critical now.*spent';
+	is(join(' ', grep { $_ != 30 } $summary =~ /\[Details\]\(#section-(\d+)\)/g) =~ s/( 35)+$//r, '92 88 88 86 118',
+		'in the order of their harm');
+	is_deeply([ grep { $report !~ /<a id="$_">/ } $report =~ /\]\(#([\w-]+)\)/g ], [], 'each link has its section');
+	like($report, qr/40P01 \| deadlock detected \| DELETE FROM[^|]*\| UPDATE/, 'a deadlock has both statements');
+	like($report, qr/generic plans.*old steps: [^\n]*by_email.*new steps: Seq Scan.*fix: CREATE INDEX.*plan before:/s,
+		'a changed plan');
+	like($report, qr/## Connections by application.*schema-migration/s, 'the connections');
+	unlike($report =~ s/<!--.*//sr, qr/\.\d{4}|\d\d:\d\d:\d\d\.|None\.|4242424/, 'no raw figure, empty section or constant');
+	my $page = command('report');
+	ok($page =~ /&lt;i&gt;pay/ && $page !~ /<i>pay|<script/, 'markup in names stays text');
+	my $json = decode_json(command(qw(report --format json)) =~ s/^0\||\|$//gr);
+	is((map { $_->{rows}[0]{errors} } grep { $_->{number} == 88 } @{ $json->{sections} })[0], 1001, 'JSON has raw values');
+};
+
+# Three hours with a gap of half an hour in the last one, which is twice as busy.
+subtest 'the load and the previous period' => sub {
+	my $end = $shop->do("SELECT date_trunc('hour', now()) - interval '4 h'");
+	my $period = sub { map { ($_->[0], $shop->do("SELECT timestamptz '$end' - interval '$_->[1] h'")) }
+		  [ '--from', $_[0] + 1 ], [ '--to', $_[0] ] };
+
+	$shop->do(qq{CREATE FUNCTION import(text, text, text) RETURNS void LANGUAGE c AS 'pg_haops', 'ha_api_history_import';
+		SELECT import('load', 'past', \$\$SELECT at - interval '10 min', at, 0::bigint, haops_internal.history_member(),
+			600::bigint, 600000 * busy, 6000::bigint, 1200 * busy FROM generate_series(0, 17) n,
+			CAST(timestamptz '$end' - (17 - n) * interval '10 min' AS timestamptz) at, CAST(1 + n / 12 AS bigint) busy
+			WHERE n NOT IN (13, 14, 15)\$\$)});
+	my $report = markdown($period->(0));
+	like($report, qr/^\| transactions \| 3,600,000 \| 3,600,000 \| \+100 % \|/m, 'sums are compared as rates');
+	like($report, qr/\| 4 \| `={20}` \| 2,000 \|.*\|  \| no samples \|  \|/s, 'the chart in Markdown');
+	my %steps = command('report', $period->(0)) =~ /<path class="band-(gap|running)" d="([^"]*)"/g;
+	ok(abs(($steps{$_} =~ tr/M//) - 82) <= 2, "half of the chart is $_") for qw(gap running);
+	like(markdown($period->(1)), qr/## Load.*\| 2 \|.*\| 0 % \|/s, 'an unchanged hour');
+	like(markdown($period->(2)), qr/Nothing, or too little, was recorded/, 'a period without one before it');
+
+	command('report', '--output', $file, $period->(2));
+	HaBackup::write_file($file, HaBackup::read_file($file) =~ s/"(since|until)": "\K([^"]*)/
+		$shop->do("SELECT timestamptz '$2' - interval '1 h'")/ger);
+	like(markdown($period->(2), '--previous', $file), qr/^\| transactions \| 3,600,000 \| 3,600,000 \| 0 % \|/m,
+		'the last report stands in for a history that has expired');
+	HaBackup::write_file($file, qq{\n<!-- pg_haops {"time": "$end", "database": "postgres", "findings": []} -->\n});
+	like(markdown('--previous', $file), qr/^0\|.*## Compared with/s, 'that of an earlier release has no totals');
+};
+
+like($shop->do("BEGIN; SET LOCAL ROLE haops_operator; SELECT haops.report('markdown'); ROLLBACK"),
+	qr/\A(?!.*FROM person).*could not be read.*lacks pg.?_monitor/s, 'an operator gets a report without statements');
 done_testing();
