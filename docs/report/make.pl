@@ -18,15 +18,15 @@ sub session
 {
 	my ($name, $application) = @_;
 
-	return $cluster->session($name, dbname => 'shop', user => 'app', application_name => $application);
+	return $cluster->session($name, dbname => 'shop', options => '-c role=app', application_name => $application);
 }
 
 sub browse
 {
 	my ($name, $seconds) = @_;
 
-	return $cluster->run_ok('env', 'PGAPPNAME=storefront', qw(pgbench -n -U app -c 4 -R 60 -T), $seconds, '-f',
-		"$folder/browse.sql", '-h', $cluster->dir, '-p', $cluster->node($name)->{port}, 'shop');
+	return $cluster->run_ok('env', 'PGAPPNAME=storefront', 'PGOPTIONS=-c role=app', qw(pgbench -n -c 4 -R 60 -T),
+		$seconds, '-f', "$folder/browse.sql", '-h', $cluster->dir, '-p', $cluster->node($name)->{port}, 'shop');
 }
 
 HaBackup::write_file("$folder/browse.sql", <<'SQL');
@@ -35,11 +35,12 @@ SELECT id, note FROM orders WHERE customer = :n /*controller='orders'*/;
 SELECT name FROM customers WHERE id = :n;
 SQL
 $cluster->sql('n1', $_)
-  for 'CREATE EXTENSION pg_haops', 'CREATE ROLE app LOGIN', 'CREATE DATABASE shop OWNER app', 'CREATE DATABASE billing';
+  for 'CREATE EXTENSION pg_haops', 'CREATE ROLE app', 'CREATE DATABASE shop OWNER app', 'CREATE DATABASE billing';
 session('n1', 'migration')->do(<<'SQL');
 CREATE TABLE customers (id int PRIMARY KEY, name text);
 INSERT INTO customers SELECT g, md5(g::text) FROM generate_series(1, 20000) g;
-CREATE TABLE orders AS SELECT g AS id, g % 20000 + 1 AS customer, md5(g::text) AS note FROM generate_series(1, 150000) g;
+CREATE TABLE orders AS SELECT g AS id, g % 20000 + 1 AS customer, md5(g::text) AS note
+	FROM generate_series(1, 150000) g;
 ALTER TABLE orders ADD PRIMARY KEY (id), ADD FOREIGN KEY (customer) REFERENCES customers;
 CREATE INDEX orders_id_idx ON orders (id);
 CREATE INDEX orders_customer_idx ON orders (customer);

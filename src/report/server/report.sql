@@ -83,11 +83,14 @@ SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 AS $$
 	SELECT format(CASE WHEN html THEN E'<div class="verdict"><span class="%1$s">%2$s</span><h1>%3$s</h1>'
-			'<p>%4$s</p></div>\n' ELSE '**%3$s' || haops_internal.report_word('report.full_stop', zh) || E'** %4$s\n' END,
+			'<p>%4$s</p></div>\n'
+			ELSE '**%3$s' || haops_internal.report_word('report.full_stop', zh) || E'** %4$s\n' END,
 		level, mark, haops_internal.report_word(words, zh),
 		haops_internal.report_text(concat_ws(CASE WHEN zh THEN '；' ELSE '; ' END, report ->> 'time',
-			haops_internal.format_message(coalesce(haops_internal.msg('report.period', report ->> 'from', report ->> 'to'),
-				haops_internal.msg('report.history_since', haops_internal.report_lines(report, 62) #>> '{0,time}')), zh),
+			haops_internal.format_message(coalesce(haops_internal.msg('report.period',
+				report ->> 'from', report ->> 'to'),
+				haops_internal.msg('report.history_since',
+					haops_internal.report_lines(report, 62) #>> '{0,time}')), zh),
 			haops_internal.report_word(CASE WHEN report #> '{databases,1}' IS NULL THEN 'database' ELSE 'databases' END,
 				zh) || ' ' || coalesce((SELECT string_agg(d, ', ')
 					FROM json_array_elements_text(report -> 'databases') d), report ->> 'database'),
@@ -128,7 +131,8 @@ AS $$
 	SELECT number, title, lines, coalesce(c.code, 'chapter.state'),
 		row_number() OVER (ORDER BY c.n, array_position(c.numbers, number), number)
 	FROM (SELECT number, CASE WHEN zh THEN title_zh ELSE title END, rows
-			FROM json_to_recordset((report ->> 'sections')::json) AS s (number integer, title text, title_zh text, rows json)
+			FROM json_to_recordset((report ->> 'sections')::json)
+				AS s (number integer, title text, title_zh text, rows json)
 			WHERE number <> 60
 			UNION ALL SELECT 35, haops_internal.report_word('report.findings', zh), report -> 'findings'
 			UNION ALL SELECT 36, haops_internal.report_word('report.gone', zh), report -> 'gone'
@@ -145,15 +149,18 @@ CREATE FUNCTION haops_internal.report_contents(report json, html boolean, zh boo
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-	WITH section AS MATERIALIZED (SELECT *, lines -> 0 IS NULL AS is_empty FROM haops_internal.report_outline(report, zh))
+	WITH section AS MATERIALIZED (
+		SELECT *, lines -> 0 IS NULL AS is_empty FROM haops_internal.report_outline(report, zh))
 	SELECT concat(
 		(SELECT format(CASE WHEN html THEN E'<nav>%s</nav>\n' ELSE E'%s\n' END, string_agg(line, '' ORDER BY place))
 			FROM (SELECT min(place), format(CASE WHEN html THEN E'<p><b>%s</b>%s</p>\n' ELSE E'- %s\n%s' END,
-					haops_internal.report_word(chapter, zh), string_agg(format(CASE WHEN html THEN '%s' ELSE E'  - %s\n' END,
+					haops_internal.report_word(chapter, zh),
+						string_agg(format(CASE WHEN html THEN '%s' ELSE E'  - %s\n' END,
 						haops_internal.report_link(number, title, html)), '' ORDER BY place))
 				FROM section WHERE NOT is_empty GROUP BY chapter) AS c (place, line)),
 		haops_internal.report_paragraph(haops_internal.format_message(haops_internal.msg('report.empty_sections',
-			haops_internal.msg_join('; ', VARIADIC ARRAY(SELECT title FROM section WHERE is_empty ORDER BY place))), zh),
+			haops_internal.msg_join('; ',
+				VARIADIC ARRAY(SELECT title FROM section WHERE is_empty ORDER BY place))), zh),
 			html))
 $$;
 COMMENT ON FUNCTION haops_internal.report_contents(json, boolean, boolean) IS
@@ -167,26 +174,31 @@ AS $$
 	SELECT concat(coalesce(
 		(SELECT format(CASE WHEN html THEN E'<ol class="summary">%s</ol>\n' ELSE E'%s\n' END,
 				string_agg(format(CASE WHEN html THEN E'<li class="is-%2$s">%3$s %4$s%5$s</li>\n'
-						ELSE E'%1$s. %3$s%5$s %4$s\n' END, ordinality, severity, haops_internal.report_text(message, html),
+						ELSE E'%1$s. %3$s%5$s %4$s\n' END, ordinality, severity,
+							haops_internal.report_text(message, html),
 					haops_internal.report_link(section, haops_internal.report_word('report.details', zh), html),
 					CASE WHEN statement IS NOT NULL THEN format(CASE WHEN html THEN '<code>%s</code>' ELSE ' *%s*' END,
 						haops_internal.report_text(statement, html)) END), '' ORDER BY ordinality))
 			FROM ROWS FROM (json_to_recordset(report -> 'summary')
 				AS (section integer, severity text, message text, statement text)) WITH ORDINALITY
 			HAVING count(*) > 0),
-		format(CASE WHEN html THEN E'<p class="summary">%s</p>\n' ELSE E'%s\n\n' END, haops_internal.report_word(
-			CASE WHEN haops_internal.report_lines(report, 64) -> 0 IS NULL OR haops_internal.report_lines(report, 20) IS NULL
-				OR haops_internal.report_lines(report, 30) IS NULL THEN 'summary.unknown' ELSE 'summary.nothing' END, zh))),
+		format(CASE WHEN html THEN E'<p class="summary">%s</p>\n' ELSE E'%s\n\n' END,
+			haops_internal.report_word(CASE WHEN is_partial THEN 'summary.unknown' ELSE 'summary.nothing' END, zh))),
+		CASE WHEN is_partial THEN haops_internal.report_paragraph(haops_internal.report_word('summary.partial', zh), html)
+			END,
 		CASE WHEN report ->> 'from' IS NULL AND report ->> 'last_report' IS NOT NULL
 			THEN haops_internal.report_paragraph(haops_internal.report_word('summary.since_last', zh), html) END,
 		(SELECT format(CASE WHEN html THEN E'<p class="lights">%s%s</p>\n' ELSE E'%s\n\n%s' END,
-				CASE WHEN report #> '{findings,0}' IS NULL THEN words ELSE haops_internal.report_link(35, words, html) END,
+				CASE WHEN report #> '{findings,0}' IS NULL THEN words
+					ELSE haops_internal.report_link(35, words, html) END,
 				string_agg(format(CASE WHEN html THEN '<span class="%s"><b>%s</b>%s</span>'
 						WHEN zh THEN E'- %3$s %2$s 项\n' ELSE E'- %2$s %3$s\n' END,
 					CASE WHEN n < 3 AND count > 0 THEN s ELSE 'soft' END, haops_internal.report_number(count),
 					haops_internal.report_word(s, zh)), '' ORDER BY n))
 			FROM haops_internal.report_lights(report), haops_internal.report_word('report.findings', zh) AS words
 			GROUP BY words))
+	FROM (SELECT haops_internal.report_lines(report, 64) -> 0 IS NULL OR haops_internal.report_lines(report, 20) IS NULL
+		OR haops_internal.report_lines(report, 30) IS NULL) AS r (is_partial)
 $$;
 COMMENT ON FUNCTION haops_internal.report_lead(json, boolean, boolean) IS 'the summary, and the numbers of findings';
 
@@ -222,7 +234,8 @@ BEGIN
 			haops_internal.report_contents(report, html, zh), html, zh),
 		string_agg(haops_internal.report_panel(s.number, s.title, CASE
 			WHEN s.number = 35 THEN haops_internal.report_findings(s.lines, html, zh)
-			WHEN s.number = 62 AND html THEN haops_internal.report_chart(s.lines, haops_internal.report_lines(report, 20), zh)
+			WHEN s.number = 62 AND html
+				THEN haops_internal.report_chart(s.lines, haops_internal.report_lines(report, 20), zh)
 			WHEN s.number = 62 THEN haops_internal.report_text_chart(s.lines, zh)
 			WHEN s.number = 64 THEN haops_internal.report_comparison(s.lines, html, zh)
 			WHEN s.number IN (93, 100) THEN haops_internal.report_plans(s.number, s.lines, html, zh)

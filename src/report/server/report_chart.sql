@@ -37,13 +37,15 @@ AS $$
 			ORDER BY place) AS keys
 		FROM (SELECT place, 'band-' || name, 'chart.' || name FROM band WHERE plot = 1
 			UNION ALL SELECT 6, 'band-gap', 'gap.everything' FROM gap WHERE path IS NOT NULL
-			UNION ALL SELECT 7, 'new-leader', 'chart.new_leader' FROM mark WHERE path IS NOT NULL) AS k (place, style, code))
+			UNION ALL SELECT 7, 'new-leader', 'chart.new_leader' FROM mark WHERE path IS NOT NULL)
+				AS k (place, style, code))
 	SELECT string_agg(format(E'<figure class="plot-%s"><figcaption>%s <small>%s</small></figcaption>'
 			'<svg viewBox="0 0 %s 100" preserveAspectRatio="none" role="img" aria-label="%2$s">%5$s%6$s%7$s</svg>'
 			'<p class="times">%8$s</p>%9$s</figure>\n', plot,
 		haops_internal.report_word(CASE plot WHEN 1 THEN 'chart.sessions' ELSE 'chart.transactions' END, zh),
 		haops_internal.format_message(haops_internal.msg('chart.peak', haops_internal.report_number(peak)), zh), width,
-		gap.path, (SELECT string_agg(path, '' ORDER BY place) FROM shape WHERE shape.plot = scale.plot), mark.path, labels,
+		gap.path, (SELECT string_agg(path, '' ORDER BY place) FROM shape WHERE shape.plot = scale.plot),
+		mark.path, labels,
 		CASE plot WHEN 1 THEN '<p class="bands">' || keys || '</p>' END), '' ORDER BY plot)
 	FROM scale, gap, mark, axis, legend
 $$;

@@ -34,7 +34,8 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 BEGIN
 	RETURN CASE WHEN abs(number) >= 99.95 THEN to_char(number, 'FM9,999,999,999,999,999,999,999')
-		ELSE trim_scale(round(number, CASE WHEN abs(number) >= 10 THEN 1 WHEN abs(number) >= 0.1 THEN 2 ELSE 3 END))::text
+		ELSE trim_scale(round(number,
+			CASE WHEN abs(number) >= 10 THEN 1 WHEN abs(number) >= 0.1 THEN 2 ELSE 3 END))::text
 		END;
 END
 $$;
@@ -107,7 +108,7 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT CASE WHEN "check" IN ('sequences', 'unindexed_foreign_keys', 'autovacuum', 'activity', 'table_bloat',
 			'index_bloat', 'redundant_indexes', 'unused_indexes', 'recovery_conflicts', 'fence')
-		THEN regexp_replace(finding, '(?<=(?:^|[ (])[0-9]+)(?=(?:[0-9]{3})+(?![0-9A-Za-z_"-]))', ',', 'g')
+		THEN regexp_replace(finding, '(?<=(?:^|[ (]|：|（)[0-9]+)(?=(?:[0-9]{3})+(?![0-9A-Za-z_"-]))', ',', 'g')
 		ELSE finding END
 $$;
 COMMENT ON FUNCTION haops_internal.report_finding(text, text) IS 'the text of a finding with thousands separators';

@@ -120,9 +120,9 @@ AS $$
 $$;
 COMMENT ON FUNCTION haops_internal.report_totals IS 'the sums and averages of a period; NULL: nothing was recorded';
 
--- By default the history is kept no longer than the period of a report. So a weekly report compares with the totals that
--- the last one has kept, and not with the last hour of that week, which has not expired yet. The previous period ends
--- where the first stored interval of this one begins, so that none counts twice.
+-- By default the history is kept no longer than the period of a report. So a weekly report compares with the totals
+-- that the last one has kept, and not with the last hour of that week, which has not expired yet. The previous period
+-- ends where the first stored interval of this one begins, so that none counts twice.
 CREATE FUNCTION haops_internal.report_periods("from" timestamptz, "to" timestamptz, of_database text, kept jsonb)
 RETURNS json
 LANGUAGE sql STABLE PARALLEL RESTRICTED
@@ -134,7 +134,8 @@ AS $$
 		LATERAL (VALUES (1, this), (2, (SELECT earlier FROM unnest(ARRAY[
 				haops_internal.report_totals(ends - length, ends, $3),
 				CASE WHEN (kept ->> 'since')::timestamptz BETWEEN $1 - 1.25 * length AND $1 - 0.75 * length
-					AND (kept ->> 'until')::timestamptz BETWEEN $1 - 0.25 * length AND $1 + 0.25 * length THEN kept END])
+					AND (kept ->> 'until')::timestamptz BETWEEN $1 - 0.25 * length AND $1 + 0.25 * length
+						THEN kept END])
 				WITH ORDINALITY AS e (earlier, place)
 			WHERE 20 * (earlier ->> 'recorded_ms')::numeric >= (this ->> 'recorded_ms')::numeric
 			ORDER BY (earlier ->> 'recorded_ms')::numeric DESC, place LIMIT 1))) AS p (n, totals)
@@ -158,7 +159,8 @@ AS $$
 		date_trunc('second', last_at)::text, date_trunc('second', first_at)::text, "user", members, queryid::text
 	FROM (SELECT sum(errors) AS errors, sqlstate, message, query, other_query, database, min(first_at) AS first_at,
 			max(last_at) AS last_at, left(string_agg(DISTINCT application, ', '), 100) AS application,
-			left(string_agg(DISTINCT "user", ', '), 100) AS "user", string_agg(DISTINCT member, ', ') AS members, queryid
+			left(string_agg(DISTINCT "user", ', '), 100) AS "user",
+			string_agg(DISTINCT member, ', ') AS members, queryid
 		FROM haops.error_history($1, $2) GROUP BY sqlstate, message, query, other_query, database, queryid
 		ORDER BY row_number() OVER (PARTITION BY sqlstate ORDER BY sum(errors) DESC), other_query IS NULL, 1 DESC
 		LIMIT 15) e
@@ -197,7 +199,8 @@ AS $$
 		SELECT database, id, sum(ms) / sum(calls) AS ms, sum(blocks) / sum(calls_and_rows) AS blocks
 		FROM slice WHERE calls_before < 5 GROUP BY 1, 2),
 	new_plan AS MATERIALIZED (
-		SELECT database, queryid AS id, since, until FROM haops_internal.plans($1, $2, (SELECT array_agg(id) FROM whole))
+		SELECT database, queryid AS id, since, until
+		FROM haops_internal.plans($1, $2, (SELECT array_agg(id) FROM whole))
 		WHERE is_change AND since >= $1),
 	suspect AS (
 		SELECT database, id, u.ms AS usual_ms, min(since) AS since, max(until) AS until
@@ -215,7 +218,8 @@ AS $$
 		UNION ALL
 		SELECT database, id, w.calls, w.ms, s.ms / s.calls, NULL FROM whole w JOIN slice s USING (database, id)
 		WHERE n = 0 AND w.ms / w.calls > 1.5 * s.ms / s.calls AND 2 * (s.until - s.since) >= w.until - w.since),
-	worst AS MATERIALIZED (		-- The slow part of a period says more than its average, if it has half of the added time.
+	-- The slow part of a period says more than its average, if it has half of the added time.
+	worst AS MATERIALIZED (
 		SELECT * FROM (SELECT DISTINCT ON (database, id) *, ms - calls * usual_ms AS added FROM slower
 			ORDER BY database, id, (ms - calls * usual_ms) * CASE WHEN since IS NULL THEN 1 ELSE 2 END DESC) s
 		WHERE added > 100 ORDER BY added DESC LIMIT 5)

@@ -65,7 +65,8 @@ AS $$
 		haops_internal.msg('summary.same_rule', nullif(times, 1))), NULL
 	FROM named
 	UNION ALL
-	SELECT 30, coalesce(min(level), 'warning'), CASE sum(times) WHEN 1 THEN haops_internal.msg('summary.one_alert', min(rule))
+	SELECT 30, coalesce(min(level), 'warning'),
+		CASE sum(times) WHEN 1 THEN haops_internal.msg('summary.one_alert', min(rule))
 		ELSE haops_internal.msg('summary.alerts', sum(times), haops_internal.msg_join(', ',
 			VARIADIC (array_agg(rule ORDER BY level <> 'critical', times DESC, rule))[:6]
 				|| CASE WHEN count(*) > 6 THEN ARRAY['...'] END)) END, NULL
@@ -88,7 +89,8 @@ AS $$
 		SELECT * FROM json_to_recordset(haops_internal.report_lines(report, 88))
 			AS e (errors numeric, sqlstate text, message text, statement text))
 	(SELECT 92, 'warning', haops_internal.msg_join('. ', haops_internal.msg('summary.slower', database,
-				haops_internal.report_number(round(ratio, (ratio < 10)::integer)), haops_internal.report_duration(mean_ms),
+				haops_internal.report_number(round(ratio, (ratio < 10)::integer)),
+				haops_internal.report_duration(mean_ms),
 				haops_internal.report_duration(mean_ms_before), haops_internal.report_duration(added_ms)),
 			(SELECT coalesce(haops_internal.msg('summary.after_ddl', haops_internal.abridge(p.ddl, 80)),
 					haops_internal.msg('summary.new_plan', p."time"))
@@ -108,9 +110,11 @@ AS $$
 				e.message || ' (' || sqlstate || ')')), statement
 	FROM total t, (TABLE error ORDER BY sqlstate IS NULL, errors DESC LIMIT 1) e WHERE t.errors >= 10
 	UNION ALL
-	SELECT 88, 'warning', haops_internal.msg(CASE deadlocks WHEN 1 THEN 'summary.one_deadlock' ELSE 'summary.deadlocks' END,
+	SELECT 88, 'warning',
+		haops_internal.msg(CASE deadlocks WHEN 1 THEN 'summary.one_deadlock' ELSE 'summary.deadlocks' END,
 		haops_internal.report_number(deadlocks)), statement
-	FROM total, (SELECT statement FROM error WHERE sqlstate = '40P01' ORDER BY errors DESC LIMIT 1) e WHERE deadlocks > 0
+	FROM total, (SELECT statement FROM error WHERE sqlstate = '40P01' ORDER BY errors DESC LIMIT 1) e
+	WHERE deadlocks > 0
 	UNION ALL
 	SELECT 86, 'warning', haops_internal.msg_join('. ',
 			haops_internal.msg('summary.locks', haops_internal.report_duration(waited_ms)),
@@ -158,12 +162,14 @@ LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
 	WITH merged AS MATERIALIZED (
-		SELECT haops_internal.report_add_databases(parts, haops_internal.report_merge(parts, previous, zh), zh) AS report),
+		SELECT haops_internal.report_add_databases(parts, haops_internal.report_merge(parts, previous, zh), zh)
+			AS report),
 	trouble AS (SELECT t.* FROM merged, haops_internal.report_troubles(report) WITH ORDINALITY t),
 	sentence AS (
 		SELECT 1 AS rank, s.* FROM merged, haops_internal.report_outages(report, zh) WITH ORDINALITY s
 		UNION ALL
-		SELECT 2, s.* FROM merged, haops_internal.report_alerts(report, ARRAY(SELECT section FROM trouble)) WITH ORDINALITY s
+		SELECT 2, s.* FROM merged, haops_internal.report_alerts(report, ARRAY(SELECT section FROM trouble))
+			WITH ORDINALITY s
 		UNION ALL
 		SELECT 3, * FROM trouble
 		UNION ALL

@@ -14,7 +14,8 @@ LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT coalesce(haops_internal.report_word_if_any('column.' || section || '.' || name, zh),
-		haops_internal.report_word_if_any('column.' || name, zh), haops_internal.report_word(replace(name, '_', ' '), zh))
+		haops_internal.report_word_if_any('column.' || name, zh),
+		haops_internal.report_word(replace(name, '_', ' '), zh))
 $$;
 COMMENT ON FUNCTION haops_internal.report_heading(integer, text, boolean) IS 'the plain name of a column';
 
@@ -27,10 +28,12 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 	WITH cell AS MATERIALIZED (
 		SELECT n, m, key, value
-		FROM json_array_elements(lines) WITH ORDINALITY AS e (line, n), json_each(line) WITH ORDINALITY AS c (key, value, m)
+		FROM json_array_elements(lines) WITH ORDINALITY AS e (line, n),
+			json_each(line) WITH ORDINALITY AS c (key, value, m)
 		WHERE key NOT IN ('code', 'level') AND (section, key) NOT IN ((110, 'used'), (160, 'used'))),
 	field AS MATERIALIZED (
-		SELECT key, max(m) AS m, haops_internal.report_text(haops_internal.report_heading(section, key, zh), html) AS heading
+		SELECT key, max(m) AS m,
+			haops_internal.report_text(haops_internal.report_heading(section, key, zh), html) AS heading
 		FROM cell GROUP BY key HAVING bool_or(json_typeof(value) <> 'null') OR key = 'statement')
 	SELECT n, field.m, key, heading, value,
 		nullif(haops_internal.report_text(haops_internal.report_figure(key, value, zh), html), '')
@@ -46,7 +49,8 @@ LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	WITH cell AS MATERIALIZED (
-		SELECT *, html AND bool_or(name = 'statement') OVER () AND name IN ('message', 'other_statement', 'fix', 'no_plan',
+		SELECT *, html AND bool_or(name = 'statement') OVER ()
+			AND name IN ('message', 'other_statement', 'fix', 'no_plan',
 				'first_at', 'user', 'members', 'queryid') AS is_detail,
 			CASE WHEN name IN ('statement', 'share') THEN name
 				WHEN bool_or(json_typeof(value) = 'number') OVER w OR name IN ('duration', 'size', 'free', 'lag',
@@ -57,7 +61,7 @@ AS $$
 		SELECT line, string_agg(format(CASE WHEN name = 'message' THEN '<p>%2$s</p>'
 				WHEN name = 'statement' THEN '<code>%2$s</code>'
 				WHEN name IN ('other_statement', 'fix') THEN '<code><small>%1$s%3$s</small>%2$s</code>'
-				ELSE '<small>%1$s%3$s%2$s</small> ' END, heading, words, haops_internal.report_word(': ', zh)), ''
+				ELSE '<small>%1$s%3$s%2$s</small> ' END, heading, words, CASE WHEN zh THEN '：' ELSE ': ' END), ''
 			ORDER BY place) AS words
 		FROM cell WHERE (is_detail OR name = 'statement') AND words IS NOT NULL GROUP BY line),
 	body AS (
@@ -68,7 +72,8 @@ AS $$
 					round(100 * least(greatest((value #>> '{}')::numeric, 0), 1)), c.words)
 				ELSE c.words END) END, '' ORDER BY place, name) AS cells
 		FROM cell c LEFT JOIN detail d USING (line) WHERE NOT is_detail GROUP BY line)
-	SELECT format(CASE WHEN html THEN E'<div class="table%4$s"><table><thead><tr>%1$s</tr></thead>\n%3$s</table></div>\n'
+	SELECT format(CASE WHEN html
+		THEN E'<div class="table%4$s"><table><thead><tr>%1$s</tr></thead>\n%3$s</table></div>\n'
 			ELSE E'|%1$s\n|%2$s\n%3$s' END,
 		string_agg(format(CASE WHEN html THEN '<th class="%s">%s</th>' ELSE ' %2$s |' END, style, heading), ''
 			ORDER BY place, name),
@@ -88,23 +93,25 @@ AS $$
 	SELECT string_agg(format(CASE WHEN html
 			THEN E'<div class="plan"><code>%s</code><p class="soft">%s</p>%s%s</div>\n' ELSE E'> %s (%s)\n\n%s%s' END,
 		statement, facts, CASE WHEN html THEN '<dl>' || changes || '</dl>' ELSE changes || E'\n' END, plans), ''
-		ORDER BY line)
+		ORDER BY plans IS NULL, line)
 	FROM (SELECT line, min(words) FILTER (WHERE name = 'statement') AS statement,
 			string_agg(CASE name WHEN 'time' THEN words ELSE heading || ' ' || words END,
-				haops_internal.report_word(', ', zh) ORDER BY place) FILTER (WHERE name IN ('database', 'time', 'queryid'))
+				CASE WHEN zh THEN '，' ELSE ', ' END ORDER BY place)
+					FILTER (WHERE name IN ('database', 'time', 'queryid'))
 				AS facts,
 			string_agg(format(CASE WHEN NOT html THEN E'- %s: %s\n' WHEN name = 'no_plan' THEN '<dt>%s</dt><dd>%s</dd>'
 				ELSE '<dt>%s</dt><dd><code>%s</code></dd>' END, heading, words), '' ORDER BY place)
 				FILTER (WHERE name IN ('old_steps', 'new_steps', 'ddl', 'fix', 'no_plan')) AS changes,
 			string_agg(CASE WHEN html THEN format('<details%s><summary>%s</summary><pre>%s</pre></details>',
-					CASE WHEN line = 1 THEN ' open' END, heading, words)
+					CASE WHEN line <= 3 THEN ' open' END, heading, words)
 				ELSE format(E'%s    %s\n\n', CASE WHEN section = 93 THEN heading || E':\n\n' END, replace(
 					regexp_replace(value #>> '{}', E'[\x01-\x09\x0b-\x1f\x7f]', ' ', 'g'), E'\n', E'\n    ')) END, ''
 				ORDER BY place) FILTER (WHERE name = 'plan_before'
 					OR name = 'plan' AND lines -> (line::integer - 1) ->> 'no_plan' IS NULL) AS plans
 		FROM haops_internal.report_cells(section, lines, html, zh) WHERE words IS NOT NULL GROUP BY line) p
 $$;
-COMMENT ON FUNCTION haops_internal.report_plans(integer, json, boolean, boolean) IS 'formats statements with their plans';
+COMMENT ON FUNCTION haops_internal.report_plans(integer, json, boolean, boolean) IS
+'formats statements with their plans';
 
 -- A sum is compared as a rate, because the two periods may have been recorded for different times.
 CREATE FUNCTION haops_internal.report_comparison(periods json, html boolean, zh boolean) RETURNS text

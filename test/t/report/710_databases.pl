@@ -8,8 +8,8 @@ use Test::More;
 
 HaOps::shorten(HISTORY_FLUSH => 1000);
 my $server = HaOps->plain(options => "shared_preload_libraries = 'pg_stat_statements, pg_haops'\nwal_level = logical\n"
-	  . "pg_haops.statements_interval = 1s\nautovacuum = off\nmax_worker_processes = 16\npg_haops.health_interval = 1s\n"
-	  . "deadlock_timeout = 100ms\nmax_parallel_workers_per_gather = 0");
+	  . "pg_haops.statements_interval = 1s\nautovacuum = off\nmax_worker_processes = 16\n"
+	  . "pg_haops.health_interval = 1s\ndeadlock_timeout = 100ms\nmax_parallel_workers_per_gather = 0");
 my @to = ('-h', $server->dir, '-p', $server->node('n1')->{port});
 my $odd = '<b>it\'s';
 my $file = $server->dir . '/report.md';
@@ -117,7 +117,8 @@ subtest 'a period' => sub {
 		"$odd 0", 'and its namesake stays');
 
 	my $before = command(qw(report --format markdown --database shop --from 3h --to 2h));
-	like($before, qr/No harm is known.*Nothing to show: [^\n]*most time.*## Gaps in the history[^#]*\| 1 h \|/s, 'a period without history');
+	like($before, qr/this period are missing.*Nothing to show: [^\n]*most time.*## Gaps in the history[^#]*\| 1 h \|/s,
+		'a period without history');
 	like(command(qw(report --from 1h --to 2h)), qr/^2.*is empty/s, 'a reversed one');
 	like(command(qw(report --to 2h)), qr/^2.*needs --from/s, 'half of one');
 };
@@ -135,24 +136,29 @@ subtest 'statements of applications' => sub {
 		"SELECT pg_sleep(0.3) AS U&\"!0061\" UESCAPE '!'");
 	until_row("haops.statement_activity() WHERE query ~ 'pg_sleep.* AS U'");
 	my $report = markdown('--from', $began);
-	like($report, qr/^\| SELECT "person"."attribute_1", \.\.\. FROM person WHERE $_ = \$1 \| shop \| 10 \|.* -?\d{9,} \|/m,
+	like($report,
+		qr/^\| SELECT "person"."attribute_1", \.\.\. FROM person WHERE $_ = \$1 \| shop \| 10 \|.* -?\d{9,} \|/m,
 		"the statement by $_ has its condition and its queryid") for qw(email phone);
-	like($report, qr/CREATE INDEX[^\n]*\(phone\).*^> [^\n]*phone[^\n]*\n\n {4}Seq Scan/ms, 'a tag hides no advice or plan');
+	like($report, qr/CREATE INDEX[^\n]*\(phone\).*^> [^\n]*phone[^\n]*\n\n {4}Seq Scan/ms,
+		'a tag hides no advice or plan');
 	unlike($report, qr/hunter2/, 'and is not shown');
-	like($report, qr/^\| CREATE TABLE person.*only statements that search tables/m, 'a statement without a plan says why');
+	like($report, qr/^\| CREATE TABLE person.*only statements that search tables/m,
+		'a statement without a plan says why');
 	like(markdown(), qr/^\| SELECT pg_sleep.*UESCAPE \.\.\. .*has a string constant/m, 'so does one with a string');
 };
 
+# The statement also sleeps once its index is gone, so that it adds a second on any machine.
 subtest 'what hurt most' => sub {
-	my @read = ('SET ROLE app', ('SELECT count(*) FROM person WHERE email = 7') x 300);
+	my $read = 'SELECT count(*), pg_sleep(%.2f) FROM person WHERE email = 7';
 	my $calls = "FROM haops.statement_activity() WHERE query ~ 'count.* FROM person' HAVING sum(calls)";
 
 	$shop->do('CREATE INDEX by_email ON person (email); CREATE TABLE "<i>pay" (id int PRIMARY KEY CHECK (id > 0));
 		INSERT INTO "<i>pay" VALUES (1), (2)');
-	psql('shop', @read);
-	until_row("(SELECT $calls = 300) s, haops.plan_history() WHERE plan ~ 'by_email'");
+	psql('shop', 'SET ROLE app', (sprintf $read, 0) x 30);
+	until_row("(SELECT $calls = 30) s, haops.plan_history() WHERE plan ~ 'by_email'");
 	$shop->do('DROP INDEX by_email');
-	psql('shop', @read, @read, @read, 'RESET ROLE', ('INSERT INTO "<i>pay" VALUES (-4242424)') x 1001,
+	psql('shop', 'SET ROLE app', (sprintf $read, 0.25) x 6, 'RESET ROLE',
+		('INSERT INTO "<i>pay" VALUES (-4242424)') x 1001,
 		"CREATE TABLE audit AS SELECT repeat('x', 1000) FROM generate_series(1, 21000)");
 	$holder->do('BEGIN; DELETE FROM "<i>pay" WHERE id = 1');
 	$waiter->do('BEGIN; UPDATE "<i>pay" SET id = id WHERE id = 2');
@@ -161,7 +167,7 @@ subtest 'what hurt most' => sub {
 	$holder->error('DELETE FROM "<i>pay" WHERE id = 2');
 	$waiter->finish;
 	$_->do('ROLLBACK') for $holder, $waiter;
-	until_row($_) for "(SELECT $calls = 1200) s", "haops.error_history() WHERE sqlstate = '40P01'",
+	until_row($_) for "(SELECT $calls = 36) s", "haops.error_history() WHERE sqlstate = '40P01'",
 	  q{haops.table_growth() WHERE "table" = 'audit' AND bytes > 24e6},
 	  "haops.plan_history() WHERE ddl = 'DROP INDEX by_email'";
 
@@ -177,11 +183,13 @@ subtest 'what hurt most' => sub {
 	like($report, qr/generic plans.*old steps: [^\n]*by_email.*new steps: Seq Scan.*fix: CREATE INDEX.*plan before:/s,
 		'a changed plan');
 	like($report, qr/## Connections by application.*schema-migration/s, 'the connections');
-	unlike($report =~ s/<!--.*//sr, qr/\.\d{4}|\d\d:\d\d:\d\d\.|None\.|4242424/, 'no raw figure, empty section or constant');
+	unlike($report =~ s/<!--.*//sr, qr/\.\d{4}|\d\d:\d\d:\d\d\.|None\.|4242424/,
+		'no raw figure, empty section or constant');
 	my $page = command('report');
 	ok($page =~ /&lt;i&gt;pay/ && $page !~ /<i>pay|<script/, 'markup in names stays text');
 	my $json = decode_json(command(qw(report --format json)) =~ s/^0\||\|$//gr);
-	is((map { $_->{rows}[0]{errors} } grep { $_->{number} == 88 } @{ $json->{sections} })[0], 1001, 'JSON has raw values');
+	is((map { $_->{rows}[0]{errors} } grep { $_->{number} == 88 } @{ $json->{sections} })[0], 1001,
+		'JSON has raw values');
 };
 
 # Three hours with a gap of half an hour in the last one, which is twice as busy.
@@ -190,7 +198,8 @@ subtest 'the load and the previous period' => sub {
 	my $period = sub { map { ($_->[0], $shop->do("SELECT timestamptz '$end' - interval '$_->[1] h'")) }
 		  [ '--from', $_[0] + 1 ], [ '--to', $_[0] ] };
 
-	$shop->do(qq{CREATE FUNCTION import(text, text, text) RETURNS void LANGUAGE c AS 'pg_haops', 'ha_api_history_import';
+	$shop->do(qq{CREATE FUNCTION import(text, text, text) RETURNS void
+		LANGUAGE c AS 'pg_haops', 'ha_api_history_import';
 		SELECT import('load', 'past', \$\$SELECT at - interval '10 min', at, 0::bigint, haops_internal.history_member(),
 			600::bigint, 600000 * busy, 6000::bigint, 1200 * busy FROM generate_series(0, 17) n,
 			CAST(timestamptz '$end' - (17 - n) * interval '10 min' AS timestamptz) at, CAST(1 + n / 12 AS bigint) busy
