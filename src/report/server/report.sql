@@ -184,8 +184,8 @@ AS $$
 			HAVING count(*) > 0),
 		format(CASE WHEN html THEN E'<p class="summary">%s</p>\n' ELSE E'%s\n\n' END,
 			haops_internal.report_word(CASE WHEN is_partial THEN 'summary.unknown' ELSE 'summary.nothing' END, zh))),
-		CASE WHEN is_partial THEN haops_internal.report_paragraph(haops_internal.report_word('summary.partial', zh), html)
-			END,
+		CASE WHEN is_partial
+			THEN haops_internal.report_paragraph(haops_internal.report_word('summary.partial', zh), html) END,
 		CASE WHEN report ->> 'from' IS NULL AND report ->> 'last_report' IS NOT NULL
 			THEN haops_internal.report_paragraph(haops_internal.report_word('summary.since_last', zh), html) END,
 		(SELECT format(CASE WHEN html THEN E'<p class="lights">%s%s</p>\n' ELSE E'%s\n\n%s' END,

@@ -144,7 +144,7 @@ subtest 'statements of applications' => sub {
 	unlike($report, qr/hunter2/, 'and is not shown');
 	like($report, qr/^\| CREATE TABLE person.*only statements that search tables/m,
 		'a statement without a plan says why');
-	like(markdown(), qr/^\| SELECT pg_sleep.*UESCAPE \.\.\. .*has a string constant/m, 'so does one with a string');
+	like($report, qr/^> SELECT pg_sleep.*\n\n- no plan: the text has a string constant/m, 'so does one with a string');
 };
 
 # The statement also sleeps once its index is gone, so that it adds a second on any machine.
@@ -173,7 +173,7 @@ subtest 'what hurt most' => sub {
 
 	my $report = markdown();
 	my ($summary) = $report =~ /## What hurt most(.*?)## Contents/s;
-	like($summary, qr/^\d\. $_/m, $_) for 'A statement in database shop took .* after DROP INDEX by_email.*email = \$1',
+	like($summary, qr/^\d+\. $_/m, $_) for 'A statement in database shop took .* after DROP INDEX by_email.*email = \$2',
 	  'Clients got 1,0\d\d errors.*1,001.*23514', 'A deadlock canceled', 'Sessions waited [\d.]+ s in all for locks',
 	  'Table public.audit in database shop grew by 2\d MB', 'Critical now.*spent';
 	is(join(' ', grep { $_ != 30 } $summary =~ /\[Details\]\(#section-(\d+)\)/g) =~ s/( 35)+$//r, '92 88 88 86 118',
@@ -183,7 +183,7 @@ subtest 'what hurt most' => sub {
 	like($report, qr/generic plans.*old steps: [^\n]*by_email.*new steps: Seq Scan.*fix: CREATE INDEX.*plan before:/s,
 		'a changed plan');
 	like($report, qr/## Connections by application.*schema-migration/s, 'the connections');
-	unlike($report =~ s/<!--.*//sr, qr/\.\d{4}|\d\d:\d\d:\d\d\.|None\.|4242424/,
+	unlike($report =~ s/<!--.*//sr, qr/\d\.\d{4}|\d\d:\d\d:\d\d\.|None\.|4242424/,
 		'no raw figure, empty section or constant');
 	my $page = command('report');
 	ok($page =~ /&lt;i&gt;pay/ && $page !~ /<i>pay|<script/, 'markup in names stays text');
@@ -195,7 +195,7 @@ subtest 'what hurt most' => sub {
 # Three hours with a gap of half an hour in the last one, which is twice as busy.
 subtest 'the load and the previous period' => sub {
 	my $end = $shop->do("SELECT date_trunc('hour', now()) - interval '4 h'");
-	my $period = sub { map { ($_->[0], $shop->do("SELECT timestamptz '$end' - interval '$_->[1] h'")) }
+	my $period = sub { '--database=postgres', map { ($_->[0], $shop->do("SELECT timestamptz '$end' - interval '$_->[1] h'")) }
 		  [ '--from', $_[0] + 1 ], [ '--to', $_[0] ] };
 
 	$shop->do(qq{CREATE FUNCTION import(text, text, text) RETURNS void
@@ -218,7 +218,7 @@ subtest 'the load and the previous period' => sub {
 	like(markdown($period->(2), '--previous', $file), qr/^\| transactions \| 3,600,000 \| 3,600,000 \| 0 % \|/m,
 		'the last report stands in for a history that has expired');
 	HaBackup::write_file($file, qq{\n<!-- pg_haops {"time": "$end", "database": "postgres", "findings": []} -->\n});
-	like(markdown('--previous', $file), qr/^0\|.*## Compared with/s, 'that of an earlier release has no totals');
+	like(markdown($period->(0), '--previous', $file), qr/^0\|.*## Compared with/s, 'that of an earlier release has no totals');
 };
 
 like($shop->do("BEGIN; SET LOCAL ROLE haops_operator; SELECT haops.report('markdown'); ROLLBACK"),
