@@ -102,7 +102,7 @@ ha_report_send(const char *path, const json_t *report, bool chinese, const char 
 							 .wall_us = ha_clock_wall_us(),
 							 .utc_offset_s = (int) localtime_r(&now_s, &(struct tm){0})->tm_gmtoff};
 	HaVerdict verdict = HA_VERDICT_RETRY;
-	HaChannel channel;
+	HaChannel channel = {0};
 	HaWebhook *hook;
 
 	if (!read_channel(path, &channel, fault))
