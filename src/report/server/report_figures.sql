@@ -66,7 +66,7 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 DECLARE
 	power constant integer := least(floor(log(1024, greatest(abs(bytes), 1))), 5);
-	amount constant numeric := bytes / 1024::numeric ^ power;
+	amount constant pg_catalog.numeric := bytes / 1024.0 ^ power;
 BEGIN
 	RETURN haops_internal.report_number(round(amount, (abs(amount) < 10)::integer)) || ' '
 		|| ('{B,kB,MB,GB,TB,PB}'::text[])[power + 1];

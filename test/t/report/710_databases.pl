@@ -173,7 +173,8 @@ subtest 'what hurt most' => sub {
 
 	my $report = markdown();
 	my ($summary) = $report =~ /## What hurt most(.*?)## Contents/s;
-	like($summary, qr/^\d+\. $_/m, $_) for 'A statement in database shop took .* after DROP INDEX by_email.*email = \$2',
+	like($summary, qr/^\d+\. $_/m, $_)
+	  for 'A statement in database shop took .* after DROP INDEX by_email.*email = \$2',
 	  'Clients got 1,0\d\d errors.*1,001.*23514', 'A deadlock canceled', 'Sessions waited [\d.]+ s in all for locks',
 	  'Table public.audit in database shop grew by 2\d MB', 'Critical now.*spent';
 	is(join(' ', grep { $_ != 30 } $summary =~ /\[Details\]\(#section-(\d+)\)/g) =~ s/( 35)+$//r, '92 88 88 86 118',
@@ -195,8 +196,8 @@ subtest 'what hurt most' => sub {
 # Three hours with a gap of half an hour in the last one, which is twice as busy.
 subtest 'the load and the previous period' => sub {
 	my $end = $shop->do("SELECT date_trunc('hour', now()) - interval '4 h'");
-	my $period = sub { '--database=postgres', map { ($_->[0], $shop->do("SELECT timestamptz '$end' - interval '$_->[1] h'")) }
-		  [ '--from', $_[0] + 1 ], [ '--to', $_[0] ] };
+	my $at = sub { my ($hours) = @_; return $shop->do("SELECT timestamptz '$end' - interval '$hours h'") };
+	my $period = sub { my ($h) = @_; return ('--database=postgres', '--from', $at->($h + 1), '--to', $at->($h)) };
 
 	$shop->do(qq{CREATE FUNCTION import(text, text, text) RETURNS void
 		LANGUAGE c AS 'pg_haops', 'ha_api_history_import';
@@ -218,7 +219,8 @@ subtest 'the load and the previous period' => sub {
 	like(markdown($period->(2), '--previous', $file), qr/^\| transactions \| 3,600,000 \| 3,600,000 \| 0 % \|/m,
 		'the last report stands in for a history that has expired');
 	HaBackup::write_file($file, qq{\n<!-- pg_haops {"time": "$end", "database": "postgres", "findings": []} -->\n});
-	like(markdown($period->(0), '--previous', $file), qr/^0\|.*## Compared with/s, 'that of an earlier release has no totals');
+	like(markdown($period->(0), '--previous', $file), qr/^0\|.*## Compared with/s,
+		'that of an earlier release has no totals');
 };
 
 like($shop->do("BEGIN; SET LOCAL ROLE haops_operator; SELECT haops.report('markdown'); ROLLBACK"),
