@@ -40,7 +40,8 @@ subtest errors => sub {
 	like(eventually("$errors = '23505' GROUP BY 2, 3, 4 HAVING sum(errors) = 3"),
 		qr/^3\|duplicate key .* "card_pkey"\|<b>till<\/b>\|INSERT INTO card VALUES/, 'equal errors are one row');
 	$app->error("SELECT 'hunter2'::int");
-	is(eventually("$errors = '22P02' GROUP BY 2, 3, 4"), '1|invalid input syntax for type ?: "?"|<b>till</b>|SELECT ?::int',
+	is(eventually("$errors = '22P02' GROUP BY 2, 3, 4"),
+		'1|invalid input syntax for type ?: "?"|<b>till</b>|SELECT ?::int',
 		'a message that may have values loses them');
 	$app->error("DO \$\$BEGIN RAISE unique_violation USING MESSAGE = repeat('hunter2 ', 131072); END\$\$");
 	is(eventually("$errors = '23505' AND query ^@ 'DO' GROUP BY 2, 3, 4"), '1||<b>till</b>|DO ?',
@@ -104,9 +105,11 @@ subtest plans => sub {
 	$app->do('DROP INDEX good; BEGIN; ALTER TABLE rental ADD rolled_back int; ROLLBACK;
 		CREATE TEMP TABLE scratch (); DROP TABLE scratch');
 	is(planned($lookup, 'old_steps, new_steps, ddl, advice', 'changed'),
-		"$scan|Seq Scan on rental|DROP INDEX good|CREATE INDEX CONCURRENTLY rental_customer_idx ON public.rental (customer)",
+		"$scan|Seq Scan on rental|DROP INDEX good|"
+		  . "CREATE INDEX CONCURRENTLY rental_customer_idx ON public.rental (customer)",
 		'a change has the steps, the DDL and the missing index');
-	is($dba->do("SELECT count(*) FROM haops_internal.history('ddl', '-infinity', 'infinity') WHERE query ~ 'rolled_back|scratch'"),
+	is($dba->do("SELECT count(*) FROM haops_internal.history('ddl', '-infinity', 'infinity')
+		WHERE query ~ 'rolled_back|scratch'"),
 		0, 'DDL that was rolled back, or concerns a temporary table, is not recorded');
 	$app->do('CREATE INDEX good ON rental (customer)');
 	planned($lookup, 'true', "until IS NULL AND new_steps = '$scan'");
@@ -121,17 +124,20 @@ subtest plans => sub {
 		qr/Group Key: \(note \|\| (\?|\$\d)/, 'a plan has no constants');
 	ok(!history_has('hunter2'), 'nor have the files');
 	$app->do('CREATE TEMP TABLE mine AS TABLE rental');
-	like(planned('SELECT min(r.note) FROM mine JOIN rental r USING (customer) WHERE customer = 1', 'plan, note', 'true'),
+	like(planned('SELECT min(r.note) FROM mine JOIN rental r USING (customer) WHERE customer = 1',
+			'plan, note', 'true'),
 		qr/^\|relation "mine" does not exist/, 'a statement without a plan has the reason');
 
 	$app->do('CREATE TABLE wide (id int PRIMARY KEY) PARTITION BY HASH (id)');
-	$app->do(join(';', map { "CREATE TABLE wide_$_ PARTITION OF wide FOR VALUES WITH (MODULUS 260, REMAINDER $_)" } 0 .. 259));
+	$app->do(join(';',
+		map { "CREATE TABLE wide_$_ PARTITION OF wide FOR VALUES WITH (MODULUS 260, REMAINDER $_)" } 0 .. 259));
 	$app->do('INSERT INTO wide VALUES (1)');
 	like(planned('SELECT count(id) FROM wide WHERE id = 1', 'note', 'true'), qr/would lock more than 500/,
 		'planning does not fill the lock table');
 
 	$dba->do('CREATE TABLE here AS SELECT 1 AS id');
-	$server->until_true(sub { $dba->do("SELECT FROM here; SELECT plan FROM haops.plan_history() WHERE query ~ 'FROM here'") =~ /Scan/ },
+	$server->until_true(
+		sub { $dba->do("SELECT FROM here; SELECT plan FROM haops.plan_history() WHERE query ~ 'FROM here'") =~ /Scan/ },
 		'a plan of this database');
 	is($dba->do('SET ROLE operator; SELECT DISTINCT database, plan, new_steps, advice, query FROM haops.plan_history();
 		RESET ROLE'), 'postgres||||', 'an operator sees this database, without plans');

@@ -1,4 +1,4 @@
-# Cards that name the cause: a slower statement, errors, deadlocks, connections, a growing table, and queries of standbys.
+# Cards that name the cause: slower statements, errors, deadlocks, connections, growth, and queries of standbys.
 use strict;
 use warnings;
 use HaAlerts;
@@ -65,7 +65,8 @@ my $error = "0::bigint, '$leader', 'postgres', 'postgres', 'old', '5', '%s', '',
   . '(1000 * extract(epoch FROM at))::bigint, (1000 * extract(epoch FROM at))::bigint';
 import_past('load', 'past', "0::bigint, '$leader', 600::bigint", 'true');
 import_past('errors', 'steady', sprintf($error, '22012', 600), 'true');
-import_past('errors', 'hourly', sprintf($error, '22P02', 60), "extract(minute FROM at) < 10 AND extract(hour FROM at) < 9");
+import_past('errors', 'hourly', sprintf($error, '22P02', 60),
+	"extract(minute FROM at) < 10 AND extract(hour FROM at) < 9");
 my @failing = (load('payments', 2, 'INSERT INTO pay VALUES (-1)'));
 enable('error_burst');
 
@@ -75,11 +76,13 @@ subtest 'a dropped index' => sub {
 	enable('statement_regression', 0.5, 4);
 	$story->until_sql("SELECT sum(calls) > 10 FROM haops.statement_activity('-infinity', now() - interval '6 s')
 		WHERE query ~ 'max.note' AND EXISTS (SELECT FROM haops.plan_history() WHERE query ~ 'max.note')", 'a baseline');
-	is($story->sql("SELECT count(*) FROM haops.alerts WHERE rule = 'statement_regression'"), 0, 'good times raise nothing');
+	is($story->sql("SELECT count(*) FROM haops.alerts WHERE rule = 'statement_regression'"), 0,
+		'good times raise nothing');
 	$story->sql('DROP INDEX good');
 	my $card = card(qr/times slower/);
 	like($card, qr/slower: SELECT max\(note\) FROM rental WHERE customer = \$1/, 'the card has the statement');
-	like($card, qr/took [\d.]+ ms and read \d\d? blocks. On $leader it now takes [\d.]+ ms and reads \d{3} blocks/, 'the times');
+	like($card, qr/took [\d.]+ ms and read \d\d? blocks. On $leader it now takes [\d.]+ ms and reads \d{3} blocks/,
+		'the times');
 	like($card, qr/Generic plan before: Bitmap Index Scan using good on rental. Now: Seq Scan on rental/, 'the plans');
 	like($card, qr/DDL at that time: DROP INDEX good/, 'the DDL');
 	like($card, qr/CREATE INDEX CONCURRENTLY \w+ ON public.rental \(customer\); -- psql -d postgres/, 'and the fix');
@@ -89,7 +92,8 @@ subtest 'a dropped index' => sub {
 		'an operator finds no statement in the alerts');
 	$story->until_sql("SELECT now() - fired_at > '15 s' FROM haops.alert_history WHERE rule = 'statement_regression'",
 		'the slow time is longer than the good one');
-	is($story->sql("SELECT count(*), count(ended_at) FROM haops.alert_history WHERE rule = 'statement_regression'"), '1|0',
+	is($story->sql("SELECT count(*), count(ended_at) FROM haops.alert_history WHERE rule = 'statement_regression'"),
+		'1|0',
 		'the trouble does not become its own baseline');
 	$story->sql('CREATE INDEX CONCURRENTLY ON rental (customer)');
 	ok(card(qr/resolved.*times slower/), 'the fix resolves it');
@@ -106,8 +110,8 @@ subtest 'failing statements' => sub {
 
 # The last two minutes are imported too: forty errors of each SQLSTATE, which have lasted for a minute.
 subtest 'usual errors' => sub {
-	my $recent = "SELECT now() - interval '70 s', now() - interval '10 s', 0::bigint, '$leader', 'postgres', 'postgres', "
-	  . "'new', '5', state, '', '', count, ms - 70000, ms - 10000";
+	my $recent = "SELECT now() - interval '70 s', now() - interval '10 s', 0::bigint, '$leader', 'postgres', "
+	  . "'postgres', 'new', '5', state, '', '', count, ms - 70000, ms - 10000";
 
 	for ([ 1, 100, '22003' ], [ 2, 1500, '22003,22012,22P02' ])
 	{
@@ -141,7 +145,8 @@ subtest 'deadlocks, connections and the disk' => sub {
 	enable('connections_used', 6);
 	like(card(qr/connections used/), qr/\(user\): mailer \(postgres\) 6, /, 'the application with most connections');
 
-	$app->do("CREATE TABLE audit AS SELECT repeat('x', 1000) FROM generate_series(1, 11200); SELECT pg_stat_force_next_flush()");
+	$app->do("CREATE TABLE audit AS SELECT repeat('x', 1000) FROM generate_series(1, 11200);
+		SELECT pg_stat_force_next_flush()");
 	$story->until_sql(q{SELECT growth_bytes > 13e6 FROM haops.table_growth() WHERE "table" = 'audit'}, 'it has grown');
 	enable('disk_used', 0.001);
 	like(card(qr/the disk of/), qr/Table public.audit in postgres grew by 13 MB in the last hour/, 'the growing table');
@@ -154,14 +159,17 @@ subtest 'a standby' => sub {
 	enable($_, 1) for qw(idle_in_transaction lock_wait);
 	$cluster->until_replayed($leader, $standby);
 	$report->do('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM pay');
-	like(card(qr/idle in a transaction/), qr/$standby: session @{[ $report->pid ]} .*month-end/s, 'an open transaction');
+	like(card(qr/idle in a transaction/), qr/$standby: session @{[ $report->pid ]} .*month-end/s,
+		'an open transaction');
 
 	enable('lag_seconds', 8);
 	$app->do('ALTER TABLE pay ADD c int');
-	like(card(qr/is .* behind/), qr/waits for session @{[ $report->pid ]} of user postgres, application month-end.*FROM pay/s,
+	like(card(qr/is .* behind/),
+		qr/waits for session @{[ $report->pid ]} of user postgres, application month-end.*FROM pay/s,
 		'the query that holds up replay');
 	cmp_ok($cluster->metric($standby, 'pg_replication_lag_seconds'), '>', 0, 'the metric has the lag');
-	is($story->sql("SELECT count(*) FROM haops.alert_history WHERE rule = 'lock_wait'"), 0, 'and there is no second alert');
+	is($story->sql("SELECT count(*) FROM haops.alert_history WHERE rule = 'lock_wait'"), 0,
+		'and there is no second alert');
 	ok($story->until_sql("SELECT max(value[13]) > 5000 FROM haops_internal.history('load', '-infinity', 'infinity')
 		WHERE label[1] = '$standby'", 'the lag is stored'), 'the history has the lag');
 
@@ -170,7 +178,8 @@ subtest 'a standby' => sub {
 	$report->do('ALTER SYSTEM SET max_standby_streaming_delay = 0; SELECT pg_reload_conf()');
 	$cluster->until_replayed($leader, $standby);
 	$report->begin('SELECT count(*), pg_sleep(60) FROM pay');
-	$cluster->until_true(sub { $cluster->sql($standby, "SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep'") },
+	$cluster->until_true(
+		sub { $cluster->sql($standby, "SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep'") },
 		'the report runs');
 	$app->do('ALTER TABLE pay DROP c');
 	like(card(qr/replay canceled/), qr/$standby: replay canceled 1 .*month-end.*pg_sleep/s, 'a canceled query');
@@ -183,7 +192,7 @@ subtest 'a stalled stream' => sub {
 	kill 'STOP', $sender;
 	$app->do('INSERT INTO pay VALUES (3)');
 	$cluster->pass_time(1);
-	ok($cluster->until_true(sub { $cluster->sql($standby, 'SELECT 1') && $lag->() > 1 && $lag->() < 60 }, 'it has a lag'),
+	ok($cluster->until_true(sub { $lag->() > 1 && $lag->() < 60 }, 'it has a lag'),
 		'pg_replication_lag_seconds is not 0');
 	kill 'CONT', $sender;
 };

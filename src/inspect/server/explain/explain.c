@@ -21,6 +21,7 @@
 #include "commands/extension.h"
 #include "executor/spi.h"
 #include "funcapi.h"
+#include "inspect/server/statements_library.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "nodes/pg_list.h"
@@ -159,9 +160,9 @@ ha_explain_read(int64 queryid, int *count)
 	for (int i = 0; i < *count; i++)
 		fill(&statements[i], rows->vals[i], rows->tupdesc, context);
 	SPI_finish();
-	if (!installed && ha_explain_library_is_loaded() && (*count == 0 || statements[0].text == NULL))
+	if (!installed && ha_statements_are_counted() && (*count == 0 || statements[0].text == NULL))
 		counted = read_library(queryid, count);
-	if (*count == 0 && !installed && !ha_catalog_is_embedded && !ha_explain_library_is_loaded())
+	if (*count == 0 && !installed && !ha_catalog_is_embedded && !ha_statements_are_counted())
 		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("pg_stat_statements is not installed in database \"%s\"", get_database_name(MyDatabaseId)),
 				errhint("Add pg_stat_statements to shared_preload_libraries, restart the server, and run CREATE "

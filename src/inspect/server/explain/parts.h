@@ -88,8 +88,6 @@ extern bool ha_explain_timed_out;
 
 /* ---- library.c ---- */
 
-extern bool ha_explain_library_is_loaded(void);
-
 /* Returns a HaStatement for each role in this database, with only its userid, text, blocks and spilled. */
 extern List *ha_explain_library_read(int64 queryid);
 

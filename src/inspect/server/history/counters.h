@@ -15,7 +15,4 @@ extern void ha_recorder_statements(int64 elapsed_ms);
 /* The transactions of all databases. Unlike the sum of their counters, it survives a reset or a dropped database. */
 extern int64 ha_databases_transactions(void);
 
-/* Is pg_stat_statements preloaded? Its extension is not needed in any database. */
-extern bool ha_statements_are_counted(void);
-
 #endif

@@ -18,6 +18,7 @@
 #include "inspect/server/history/table_sizes.h"
 #include "inspect/server/history/writer.h"
 #include "inspect/server/monitor/guc_samples.h"
+#include "inspect/server/statements_library.h"
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/intervals.h"
 #include "storage/ipc.h"

@@ -1,47 +1,18 @@
 /*
  * statements.c: records the counters of pg_stat_statements; see counters.h.
- *
- * It calls the library by the interface of version 1.9, which all later libraries keep for old extensions.
  */
 #include "runtime/server/compat.h"
 
 #include <sys/stat.h>
 
 #include "access/xact.h"
-#include "catalog/pg_type.h"
-#include "executor/executor.h"
-#include "funcapi.h"
 #include "inspect/server/history/counters.h"
 #include "inspect/server/history/plans.h"
 #include "inspect/server/history/writer.h"
-#include "mb/pg_wchar.h"
+#include "inspect/server/statements_library.h"
 #include "utils/builtins.h"
-#include "utils/fmgroids.h"
 #include "utils/hsearch.h"
 #include "utils/timestamp.h"
-#include "utils/tuplestore.h"
-
-/* Types of the result of pg_stat_statements_1_9(), as make_descriptor() reads them, and the columns that we use. */
-#define COLUMN_TYPES "oobitifffffifffffiiiiiiiiiiiffiin"
-
-enum
-{
-	USER_ID,
-	DATABASE_ID,
-	TOPLEVEL,
-	QUERY_ID,
-	QUERY,
-	PLAN_MS = 6,
-	CALLS = 11,
-	EXEC_MS,
-	ROWS = 17,
-	BLOCKS_HIT,
-	BLOCKS_READ,
-	BLOCKS_DIRTIED,
-	TEMP_READ = 26,
-	TEMP_WRITTEN,
-	WAL_BYTES = 32
-};
 
 #define COSTLY_NS 1000000000 /* in one interval */
 #define TEXTS_FILE PG_STAT_TMP_DIR "/pgss_query_texts.stat"
@@ -68,65 +39,6 @@ typedef struct Counters
 static HTAB *counters;
 static uint64 sample_number;
 
-bool
-ha_statements_are_counted(void)
-{
-	return GetConfigOption("pg_stat_statements.max", true, false) != NULL &&
-		(GetConfigOptionFlags("pg_stat_statements.max", true) & GUC_CUSTOM_PLACEHOLDER) == 0;
-}
-
-static TupleDesc
-make_descriptor(const char *types)
-{
-	static const char letter[] = "obitfn";
-	static const Oid oid[] = {OIDOID, BOOLOID, INT8OID, TEXTOID, FLOAT8OID, NUMERICOID};
-	List *names = NIL;
-	List *oids = NIL;
-	List *typmods = NIL;
-	List *collations = NIL;
-
-	for (; *types != '\0'; types++)
-	{
-		names = lappend(names, makeString("column"));
-		oids = lappend_oid(oids, oid[strchr(letter, *types) - letter]);
-		typmods = lappend_int(typmods, -1);
-		collations = lappend_oid(collations, InvalidOid);
-	}
-	return BlessTupleDesc(BuildDescFromLists(names, oids, typmods, collations));
-}
-
-static Datum
-call_library(const char *symbol, const char *types, bool texts, ReturnSetInfo *result)
-{
-	LOCAL_FCINFO(call, 1);
-	int encoding = GetDatabaseEncoding();
-	volatile Datum value = 0;
-	FmgrInfo function;
-
-	/* Under the OID of a function that returns "record", it takes its columns from the caller. */
-	fmgr_info(F_JSON_TO_RECORD, &function);
-	function.fn_addr = (PGFunction) load_external_function("pg_stat_statements", symbol, true, NULL);
-	*result = (ReturnSetInfo){.type = T_ReturnSetInfo,
-							  .econtext = CreateStandaloneExprContext(),
-							  .expectedDesc = make_descriptor(types),
-							  .allowedModes = SFRM_Materialize};
-	InitFunctionCallInfoData(*call, &function, 1, InvalidOid, NULL, (Node *) result);
-	call->args[0] = (NullableDatum){BoolGetDatum(texts), false};
-
-	/* We convert the texts. It would fail on the first that this database's encoding cannot hold. */
-	SetDatabaseEncoding(PG_SQL_ASCII);
-	PG_TRY();
-	{
-		value = FunctionCallInvoke(call);
-	}
-	PG_FINALLY();
-	{
-		SetDatabaseEncoding(encoding);
-	}
-	PG_END_TRY();
-	return value;
-}
-
 typedef struct Sample
 {
 	bool first;
@@ -135,27 +47,11 @@ typedef struct Sample
 	bool lacks_text;
 } Sample;
 
-static void
-each_entry(bool texts, void (*each)(const Key *key, const Datum *column, Sample *sample), Sample *sample)
+static Key
+key_of(const Datum *column)
 {
-	ReturnSetInfo result;
-	TupleTableSlot *slot;
-
-	(void) call_library("pg_stat_statements_1_9", COLUMN_TYPES, texts, &result);
-	slot = MakeSingleTupleTableSlot(result.setDesc, &TTSOpsMinimalTuple);
-	while (tuplestore_gettupleslot(result.setResult, true, false, slot))
-	{
-		const Datum *column = slot->tts_values;
-
-		CHECK_FOR_INTERRUPTS();
-		slot_getallattrs(slot);
-		if (!slot->tts_isnull[texts ? QUERY : QUERY_ID])
-			each(&(Key){DatumGetInt64(column[QUERY_ID]), DatumGetObjectId(column[USER_ID]),
-						DatumGetObjectId(column[DATABASE_ID]), DatumGetBool(column[TOPLEVEL])},
-				 column, sample);
-	}
-	ExecDropSingleTupleTableSlot(slot);
-	tuplestore_end(result.setResult);
+	return (Key){DatumGetInt64(column[HA_PGSS_QUERY_ID]), DatumGetObjectId(column[HA_PGSS_USER_ID]),
+				 DatumGetObjectId(column[HA_PGSS_DATABASE_ID]), DatumGetBool(column[HA_PGSS_TOPLEVEL])};
 }
 
 static Counters
@@ -163,21 +59,25 @@ read_counters(const Key *key, const Datum *column)
 {
 	Counters now = {.key = *key, .sample = sample_number};
 
-	now.total_ms = DatumGetFloat8(column[PLAN_MS]) + DatumGetFloat8(column[EXEC_MS]);
-	now.value[HA_STATEMENT_CALLS] = DatumGetInt64(column[CALLS]);
-	now.value[HA_STATEMENT_ROWS] = DatumGetInt64(column[ROWS]);
-	now.value[HA_STATEMENT_BLOCKS_HIT] = DatumGetInt64(column[BLOCKS_HIT]);
-	now.value[HA_STATEMENT_BLOCKS_READ] = DatumGetInt64(column[BLOCKS_READ]);
-	now.value[HA_STATEMENT_BLOCKS_DIRTIED] = DatumGetInt64(column[BLOCKS_DIRTIED]);
-	now.value[HA_STATEMENT_TEMP_BLOCKS] = DatumGetInt64(column[TEMP_READ]) + DatumGetInt64(column[TEMP_WRITTEN]);
-	now.value[HA_STATEMENT_WAL_BYTES] = DatumGetInt64(DirectFunctionCall1(numeric_int8, column[WAL_BYTES]));
+	now.total_ms = DatumGetFloat8(column[HA_PGSS_PLAN_MS]) + DatumGetFloat8(column[HA_PGSS_EXEC_MS]);
+	now.value[HA_STATEMENT_CALLS] = DatumGetInt64(column[HA_PGSS_CALLS]);
+	now.value[HA_STATEMENT_ROWS] = DatumGetInt64(column[HA_PGSS_ROWS]);
+	now.value[HA_STATEMENT_BLOCKS_HIT] = DatumGetInt64(column[HA_PGSS_BLOCKS_HIT]);
+	now.value[HA_STATEMENT_BLOCKS_READ] = DatumGetInt64(column[HA_PGSS_BLOCKS_READ]);
+	now.value[HA_STATEMENT_BLOCKS_DIRTIED] = DatumGetInt64(column[HA_PGSS_BLOCKS_DIRTIED]);
+	now.value[HA_STATEMENT_TEMP_BLOCKS] = DatumGetInt64(column[HA_PGSS_TEMP_READ]) +
+		DatumGetInt64(column[HA_PGSS_TEMP_WRITTEN]);
+	now.value[HA_STATEMENT_WAL_BYTES] = DatumGetInt64(DirectFunctionCall1(numeric_int8, column[HA_PGSS_WAL_BYTES]));
 	return now;
 }
 
 /* An entry that was reset or evicted counts from 0. If it has outgrown its old counters, only the mark shows that. */
 static void
-record_increase(const Key *key, const Datum *column, Sample *sample)
+record_increase(const Datum *column, void *arg)
 {
+	Sample *sample = arg;
+	const Key own = key_of(column);
+	const Key *key = &own;
 	Counters now = read_counters(key, column);
 	HaActivityRow row = {.id = key->id};
 	bool found;
@@ -206,8 +106,10 @@ record_increase(const Key *key, const Datum *column, Sample *sample)
 }
 
 static void
-record_text(const Key *key, const Datum *column, Sample *sample)
+record_text(const Datum *column, void *arg)
 {
+	const Key own = key_of(column);
+	const Key *key = &own;
 	const Counters *last = hash_search(counters, key, HASH_FIND, NULL);
 	const HaPlanKey plan = {key->id, key->user, key->database};
 	bool for_history = last != NULL && last->called &&
@@ -217,7 +119,7 @@ record_text(const Key *key, const Datum *column, Sample *sample)
 
 	if (!for_history && !for_plan)
 		return;
-	query = TextDatumGetCString(column[QUERY]);
+	query = TextDatumGetCString(column[HA_PGSS_QUERY]);
 	if (for_history)
 		ha_recorder_text(key->id, HA_TEXT_FROM_STATEMENTS,
 						 ha_recorder_query(query, key->database, HA_TEXT_FROM_STATEMENTS));
@@ -238,19 +140,6 @@ are_texts_affordable(void)
 	return stat(TEXTS_FILE, &file) == 0 && file.st_size <= TEXTS_BYTES_MAX;
 }
 
-/* Has this column of pg_stat_statements_info changed? */
-static bool
-info_changed(AttrNumber column, int64 *last)
-{
-	ReturnSetInfo result;
-	Datum info = call_library("pg_stat_statements_info", "ii", false, &result);
-	int64 before = *last;
-	bool null;
-
-	*last = DatumGetInt64(GetAttributeByNum(DatumGetHeapTupleHeader(info), column, &null));
-	return *last != before;
-}
-
 void
 ha_recorder_statements(int64 elapsed_ms)
 {
@@ -265,15 +154,15 @@ ha_recorder_statements(int64 elapsed_ms)
 		return;
 	if (counters == NULL)
 		counters = hash_create("pg_haops statement counters", 256, &control, HASH_ELEM | HASH_BLOBS);
-	sample.evicted = info_changed(1, &evictions);
-	sample.reset = info_changed(2, &reset_at);
+	sample.evicted = ha_statements_info_changed(1, &evictions);
+	sample.reset = ha_statements_info_changed(2, &reset_at);
 	if (sample.reset && !sample.first)
 		ha_recorder_row(HA_ACTIVITY_LOAD,
 						&(HaActivityRow){.value[HA_LOAD_RESET_MS] = ha_unix_ms(GetCurrentStatementStartTimestamp()) /
 												 1000 * 1000 -
 											 elapsed_ms});
 	sample_number++;
-	each_entry(false, record_increase, &sample);
+	ha_statements_each(false, record_increase, &sample);
 	hash_seq_init(&seq, counters);
 	while ((entry = hash_seq_search(&seq)) != NULL)
 	{
@@ -282,5 +171,5 @@ ha_recorder_statements(int64 elapsed_ms)
 	}
 	sample.lacks_text |= ha_plans_choose();
 	if (sample.lacks_text && are_texts_affordable())
-		each_entry(true, record_text, &sample);
+		ha_statements_each(true, record_text, &sample);
 }
