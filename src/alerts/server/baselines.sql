@@ -93,8 +93,8 @@ CREATE VIEW haops_internal.regression_alert AS
 	CROSS JOIN haops_internal.ddl_before(r.database, began - 2 * every, began + every,
 		concat_ws(' ', steps, steps_before)) d
 	LEFT JOIN LATERAL (SELECT '' WHERE is_new AND analyzed_at > began - 2 * every) AS a (blank) ON true
-	CROSS JOIN LATERAL (SELECT haops_internal.printable(nullif(rtrim(split_part(advice, chr(10), 1), ';'), ''))
-		|| '; -- psql -d ' || CASE WHEN quote_ident(r.database) = r.database THEN r.database ELSE 'DBNAME' END)
+	CROSS JOIN LATERAL (SELECT haops_internal.printable(substring(advice FROM '(?n)^CREATE INDEX .*[^;]')
+		|| '; -- psql -d ' || CASE WHEN r.database !~ E'[\x01-,./:-@[-^`{-\x7f]|^-' THEN r.database ELSE 'DBNAME' END))
 		AS i (command);
 COMMENT ON VIEW haops_internal.regression_alert IS 'source of the rule statement_regression';
 

@@ -105,7 +105,7 @@ function whatChanged({ steps, before, ddl, analyzed, since }) {
 		added.length > 0 && fact(W.stepsAdded, all(added)),
 		steps.length > 0 && !gone.length && !added.length && fact(W.stepsSame, W.reordered),
 		fact(W.ddl, ddl ? [code(clean(ddl.text.join(' '))), ' ', h('small', null, moment(ddl.at))] : W.noDdl),
-		analyzed > since - 3600e3 && fact('ANALYZE', W.analyzed(moment(analyzed))),
+		analyzed > Math.max(before.since, since - 3600e3) && fact('ANALYZE', W.analyzed(moment(analyzed))),
 	);
 }
 

@@ -46,9 +46,15 @@ subtest errors => sub {
 	$app->error("DO \$\$BEGIN RAISE unique_violation USING MESSAGE = repeat('hunter2 ', 131072); END\$\$");
 	is(eventually("$errors = '23505' AND query ^@ 'DO' GROUP BY 2, 3, 4"), '1||<b>till</b>|DO ?',
 		'a megabyte of an application\'s own words is not kept');
+	$app->error($_) for q{INSERT INTO card VALUES ('O'Brien', 'hunter2', 'x'y')}, 'ALTER ROLE app PASSWORD hunter2';
+	is(eventually("SELECT string_agg(message || ': ' || query, '|' ORDER BY query) FROM haops.error_history()
+		WHERE sqlstate = '42601' HAVING count(*) = 2"),
+		'syntax error: ALTER ROLE app PASSWORD ...|syntax error: INSERT INTO card VALUES ( ...',
+		'a syntax error keeps only the start of its statement');
+	$server->sql('n1', 'SELECT 1 AS previous_session') for 1 .. 3;
 	$server->run('psql', '-XAw', '-h', $server->dir, '-p', $server->node('n1')->{port}, '-U', 'hunter2', '-d', 'shop');
-	is(eventually(q{SELECT database, "user" FROM haops.error_history() WHERE sqlstate ^@ '28'}), 'shop|',
-		'a failed login is recorded without the unknown name');
+	is(eventually(q{SELECT database, "user", query FROM haops.error_history() WHERE sqlstate ^@ '28'}), 'shop||',
+		'a failed login has neither the unknown name nor the statement of an earlier session');
 
 	$app->do('BEGIN; UPDATE card SET a = 1 WHERE id = 2');
 	$other->do('BEGIN; UPDATE card SET a = 1 WHERE id = 4242424');
@@ -128,6 +134,12 @@ subtest plans => sub {
 			'plan, note', 'true'),
 		qr/^\|relation "mine" does not exist/, 'a statement without a plan has the reason');
 
+	$app->do('CREATE TABLE parts (LIKE rental) PARTITION BY HASH (note);
+		CREATE TABLE parts_0 PARTITION OF parts FOR VALUES WITH (MODULUS 1, REMAINDER 0);
+		INSERT INTO parts SELECT g, md5(g::text) FROM generate_series(1, 30000) g; ANALYZE parts');
+	like(planned('SELECT min(note) FROM parts WHERE customer = 1', 'advice', 'true'), qr/^-- .*each partition/,
+		'a partitioned table gets advice in words');
+
 	$app->do('CREATE TABLE wide (id int PRIMARY KEY) PARTITION BY HASH (id)');
 	$app->do(join(';',
 		map { "CREATE TABLE wide_$_ PARTITION OF wide FOR VALUES WITH (MODULUS 260, REMAINDER $_)" } 0 .. 259));
@@ -139,6 +151,8 @@ subtest plans => sub {
 	$server->until_true(
 		sub { $dba->do("SELECT FROM here; SELECT plan FROM haops.plan_history() WHERE query ~ 'FROM here'") =~ /Scan/ },
 		'a plan of this database');
+	is($dba->do("SELECT plan FROM haops.plan_history() WHERE query ~ 'FROM here'"), 'Seq Scan on here',
+		'the plan of a superuser has no estimates');
 	is($dba->do('SET ROLE operator; SELECT DISTINCT database, plan, new_steps, advice, query FROM haops.plan_history();
 		RESET ROLE'), 'postgres||||', 'an operator sees this database, without plans');
 };

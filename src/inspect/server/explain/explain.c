@@ -312,6 +312,7 @@ ha_explain_print(HaPlans *plans, void *arg)
 				make_ready(lfirst(sub));
 		}
 		ha_explain_set_generic(state);
+		state->costs = !plans->statement->hides_estimates;
 		ha_explain_guard_allow_start();
 		ha_explain_one_plan(planned, state, plans->text);
 		appendStringInfo(out, "%s%s", out->len > 0 ? "\n" : "", state->str->data);

@@ -26,13 +26,14 @@ typedef struct HaStatement
 {
 	Oid userid;
 	Oid dbid;
-	char *user;		   /* NULL: dropped */
-	char *database;	   /* NULL: dropped */
-	char *search_path; /* which the role has in this database */
-	char *text;		   /* NULL: not to be had */
-	double blocks;	   /* that a call has read, on average; 0: not known */
-	bool spilled;	   /* it has written temporary files */
-	int relations_max; /* Planning stops after so many tables and indexes; 0 = there is no limit. */
+	char *user;			  /* NULL: dropped */
+	char *database;		  /* NULL: dropped */
+	char *search_path;	  /* which the role has in this database */
+	char *text;			  /* NULL: not to be had */
+	double blocks;		  /* that a call has read, on average; 0: not known */
+	bool spilled;		  /* it has written temporary files */
+	int relations_max;	  /* Planning stops after so many tables and indexes; 0 = there is no limit. */
+	bool hides_estimates; /* The text of its plan has no costs and no numbers of rows. */
 } HaStatement;
 
 /* The plans of a statement, while its transaction lasts; more than one where rules made more of it. */

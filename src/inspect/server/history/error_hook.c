@@ -38,6 +38,8 @@ describe_message(const ErrorData *error, HaInboxEntry *report)
 		return;
 	if (has_only_names(error->sqlerrcode))
 		strlcpy(report->message, error->message, sizeof(report->message));
+	else if (error->sqlerrcode == ERRCODE_SYNTAX_ERROR && error->message_id[0] == '%')
+		strlcpy(report->message, "syntax error", sizeof(report->message));
 	else
 		ha_redact_format(error->message_id, report->message, sizeof(report->message));
 }
@@ -75,23 +77,41 @@ describe_deadlock(const char *detail, HaInboxEntry *report)
 	}
 }
 
-/* An error at a commit, or in an idle transaction, belongs to the last statement. */
+/* An error at a commit, or in an idle transaction, belongs to the last statement. During a login there is none yet. */
 static const char *
 failed_statement(void)
 {
 	if (debug_query_string != NULL)
 		return debug_query_string;
-	return MyBEEntry != NULL && IsTransactionOrTransactionBlock() ? MyBEEntry->st_activity_raw : NULL;
+	return IsNormalProcessingMode() && MyBEEntry != NULL && IsTransactionOrTransactionBlock() ?
+		MyBEEntry->st_activity_raw :
+		NULL;
+}
+
+/* After a wrong or missing quote, values look like names. So only what precedes the error and any string is kept. */
+static const char *
+well_formed_start(const char *statement, int position)
+{
+	static char start[HA_INBOX_TEXT_SIZE];
+	size_t length = Min(strcspn(statement, "'"), sizeof(start) - sizeof(" ..."));
+
+	snprintf(start, sizeof(start), "%.*s ...", (int) (position > 0 ? Min(length, (size_t) position - 1) : length),
+			 statement);
+	return start;
 }
 
 void
 ha_error_hook_report(const ErrorData *error)
 {
 	static HaInboxEntry report; /* The error may be that the stack is full. */
+	const char *statement;
 
 	if (!ha_inbox_is_open())
 		return;
-	ha_inbox_describe(&report, HA_ACTIVITY_ERRORS, failed_statement());
+	statement = failed_statement();
+	if (statement != NULL && error->sqlerrcode == ERRCODE_SYNTAX_ERROR)
+		statement = well_formed_start(statement, error->cursorpos);
+	ha_inbox_describe(&report, HA_ACTIVITY_ERRORS, statement);
 	report.sqlerrcode = error->sqlerrcode;
 	describe_message(error, &report);
 	if (error->sqlerrcode == ERRCODE_T_R_DEADLOCK_DETECTED && error->detail_log != NULL && error->detail != NULL)

@@ -118,6 +118,7 @@ describe(HaPlans *plans, void *arg)
 		ha_explain_print(plans, &description->text);
 }
 
+/* An index that takes more than one statement, as on a partitioned table, is described in a comment. */
 static const char *
 missing_indexes(const HaStatement *statement)
 {
@@ -128,9 +129,10 @@ missing_indexes(const HaStatement *statement)
 	for (int i = 0; i < list_length(findings); i++)
 	{
 		const HaFinding *finding = list_nth(findings, i);
+		const char *line = finding->statement != NULL ? finding->statement : psprintf("-- %s", finding->advice);
 
-		if (finding->hypothetical != NULL && finding->statement != NULL && strchr(finding->statement, '\n') == NULL)
-			appendStringInfo(lines, "%s%s", lines->len > 0 ? "\n" : "", finding->statement);
+		if (strcmp(finding->finding, "missing index") == 0 && strchr(line, '\n') == NULL)
+			appendStringInfo(lines, "%s%s", lines->len > 0 ? "\n" : "", line);
 	}
 	return lines->data;
 }
@@ -158,6 +160,7 @@ plan(const HaPlanRequest *request, HaPlanReply *reply)
 
 	statement.blocks = request->blocks;
 	statement.relations_max = RELATIONS_MAX;
+	statement.hides_estimates = superuser_arg(request->user);
 	initStringInfo(&description.text);
 	reason = ha_explain_plan(&statement, describe, &description, &note);
 	if (reason != NULL)

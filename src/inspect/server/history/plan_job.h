@@ -2,7 +2,8 @@
  * plan_job.h: the job that plans statements for the history, with its request and its reply.
  *
  * A statement is planned as haops.explain() would plan it for pg_monitor, whose members can read the stored plans. So
- * it is never executed, no code of users runs, and the planner sees no values of the statistics.
+ * it is never executed, no code of users runs, and the planner sees no values of the statistics. The estimates of
+ * a superuser's statement would reveal data of any table, so its plan has none.
  */
 #ifndef HA_INSPECT_SERVER_HISTORY_PLAN_JOB_H
 #define HA_INSPECT_SERVER_HISTORY_PLAN_JOB_H
