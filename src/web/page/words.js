@@ -272,7 +272,7 @@ const WORDS = {
 		setPassword: () => [
 			'To see them, run ',
 			code('htpasswd -B -c FILE NAME'),
-			' as the server’s user, specify the file mode 0600, set ',
+			' as the server’s user, change the file’s mode to 0600, set ',
 			code("pg_haops.web_password_file = 'FILE'"),
 			' in postgresql.conf, and reload.',
 		],
