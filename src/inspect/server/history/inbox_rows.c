@@ -5,6 +5,7 @@
 
 #include "inspect/server/history/inbox_rows.h"
 
+#include "catalog/pg_database.h"
 #include "commands/dbcommands.h"
 #include "common/clock.h"
 #include "inspect/server/history/inbox.h"
