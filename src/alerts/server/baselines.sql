@@ -15,8 +15,10 @@ COMMENT ON FUNCTION haops_internal.baseline_end IS 'the time at which the baseli
 -- ---- Statements ----
 
 -- The usual figures are the medians of eight slices of a day. That reads a twentieth of the day, and an earlier
--- incident does not count. A statement that reads more because it returns more rows has not regressed. A worse join can
--- be slower without reading more, so a new plan counts, too; a busy machine changes neither.
+-- incident does not count. A statement that reads more because it returns more rows has not regressed. With a new plan,
+-- a worse join counts although it may read no more. With the same plan, more blocks may only mean other parameters,
+-- such as a larger range to sum up; so a call must then be far beyond nearly all of the day. A busy machine changes
+-- neither blocks nor plans.
 CREATE FUNCTION haops_internal.regressions(every interval, baseline_to timestamptz, OUT database text,
 	OUT queryid bigint, OUT members text, OUT since timestamptz, OUT added_s float8, OUT mean_ms float8,
 	OUT blocks float8, OUT usual_ms float8, OUT usual_blocks float8)
@@ -48,12 +50,18 @@ AS $$
 		GROUP BY 1, 2 HAVING sum(value[1]) >= 10)
 	SELECT database, id, members, since, (r.mean_ms - u.mean_ms) * per_minute / 1000, r.mean_ms, r.blocks, u.mean_ms,
 		u.blocks
-	FROM recent r JOIN usual u USING (database, id)
-	WHERE CASE WHEN r.blocks > 10 * u.blocks AND r.blocks_of_row > 5 * u.blocks_of_row THEN r.mean_ms > 3 * u.mean_ms
-		WHEN r.mean_ms > 10 * u.mean_ms THEN EXISTS (
-			SELECT FROM haops_internal.plans(baseline_to, 'infinity', ARRAY[id]) p
+	FROM recent r JOIN usual u USING (database, id),
+		LATERAL (SELECT r.blocks > 10 * u.blocks AND r.blocks_of_row > 5 * u.blocks_of_row,
+			r.mean_ms > 10 * u.mean_ms) AS x (reads_more, is_much_slower)
+	WHERE CASE WHEN NOT (is_much_slower OR reads_more AND r.mean_ms > 3 * u.mean_ms) THEN false
+		WHEN EXISTS (SELECT FROM haops_internal.plans(baseline_to, 'infinity', ARRAY[id]) p
 			WHERE p.database = r.database AND p.since > baseline_to AND p.steps_before IS NOT NULL
-				AND p.steps IS NOT NULL) END
+				AND p.steps IS NOT NULL) THEN true
+		WHEN reads_more AND is_much_slower THEN r.blocks > 20 * (
+			SELECT percentile_disc(0.95) WITHIN GROUP (ORDER BY (h.value[4] + h.value[5] + h.value[7]) / h.value[1])
+			FROM haops_internal.history_of('statements', baseline_to - interval '1 day', baseline_to, 2 | 8, 1,
+				ARRAY[r.id]) h
+			WHERE h.label[2] = r.database AND h.label[4] = 't' AND h.value[1] > 0) END
 $$;
 COMMENT ON FUNCTION haops_internal.regressions IS
 'the statements that have become slower, with the seconds that this adds to each minute';

@@ -3,6 +3,7 @@
  */
 /* global h, W, past, feeds, parameter, navigate, setRange, isoTime, rangeControls, chart, rankings */
 /* global clean, moment, short, span */
+/* exported dotted */
 'use strict';
 
 /** @typedef {object} Activity An answer of activity.json; see docs/reference/http.md. */

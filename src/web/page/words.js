@@ -1,6 +1,7 @@
 /*
  * words.js: all that the page says, in English and Chinese. The server gives codes and figures.
  */
+/* global bold, code, day, either, list, now, plural, size, span, whom */
 'use strict';
 
 const WORDS = {

@@ -100,6 +100,25 @@ subtest 'a dropped index' => sub {
 	kill 'TERM', $reader;
 };
 
+# A statement without a recorded plan has read 50 blocks a call in 1 ms, and now reads 2000 in 40 ms.
+subtest 'varying parameters' => sub {
+	my $statement = "%d::bigint, '$leader', 'postgres', 'postgres', 't', '5', 100::bigint, (2e6 * b)::bigint, "
+	  . '100::bigint, (100 * b)::bigint FROM (SELECT %s) AS s (b)';
+	my $past = "FROM generate_series(now() - interval '1 day', now() - interval '10 min', '10 min') at,
+		LATERAL (SELECT";
+
+	for ([ 71, '50' ], [ 72, 'CASE WHEN extract(minute FROM at) < 10 THEN 1500 ELSE 50 END' ])
+	{
+		my ($id, $blocks) = @$_;
+
+		$story->sql("SELECT import('statements', 'calls$id', \$\$SELECT at - interval '10 min', at, r.* $past "
+			  . sprintf($statement, $id, $blocks) . ") r UNION ALL SELECT now() - interval '1 min', now(), "
+			  . sprintf($statement, $id, 2000) . '$$)');
+	}
+	is($story->sql("SELECT string_agg(queryid::text, ',') FROM haops_internal.regressions('1 min',
+		now() - interval '5 min') WHERE queryid IN (71, 72)"), 71, 'that is no regression if it happens every hour');
+};
+
 subtest 'failing statements' => sub {
 	my $card = card(qr/get error 23514/);
 

@@ -47,7 +47,16 @@ sub document
 		$cluster->ask($name, $path, 'GET', Authorization => 'Basic ' . encode_base64('anna:secret', ''))->{content});
 }
 
-sub put { open(my $file, '>', $_[0]) or die $!; print $file $_[1]; chmod 0700, $_[0]; return }
+sub put
+{
+	my ($path, $content) = @_;
+
+	open(my $file, '>', $path) or die $!;
+	print $file $content;
+	close $file;
+	chmod 0700, $path;
+	return;
+}
 
 put("$dir/passwords", 'anna:' . crypt('secret', '$6$salt$') . "\n");
 chmod 0600, "$dir/passwords";
