@@ -3,7 +3,6 @@
  */
 /* global h, W, past, feeds, parameter, navigate, setRange, isoTime, rangeControls, chart, rankings */
 /* global clean, moment, short, span */
-/* exported dotted */
 'use strict';
 
 /** @typedef {object} Activity An answer of activity.json; see docs/reference/http.md. */
@@ -18,7 +17,7 @@ const BANDS = [
 ];
 
 /** @param {...(string|number|null)} parts */
-const dotted = (...parts) => parts.filter(Boolean).map(clean).join(' · ');
+const dotted = (...parts) => parts.filter(Boolean).map(clean).join(' · '); // eslint-disable-line no-unused-vars
 
 /** @type {(from: number, to: number) => string} */
 const periodText = (from, to) => `${moment(from)} – ${moment(to)}`;

@@ -118,7 +118,7 @@ new_column(const char *name, List *parameters)
 static List *
 add_rows(List *columns, List *more)
 {
-	for (int i = 0; i < Min(list_length(columns), list_length(more)); i++)
+	for (int i = 0; columns != NIL && more != NIL && i < list_length(columns) && i < list_length(more); i++)
 	{
 		Column *column = list_nth(columns, i);
 
