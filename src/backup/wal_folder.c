@@ -13,6 +13,7 @@
 #include "common/files.h"
 #include "common/process.h"
 #include "backup/pgbackrest/command.h"
+#include "backup/pgbackrest/fetch.h"
 
 #define HISTORY_BYTES_MAX ((size_t) 4 << 20)
 #define LOAD_TRIES 5

@@ -8,6 +8,7 @@
 
 #include "backup/pgbackrest/attach.h"
 #include "backup/pgbackrest/command.h"
+#include "backup/pgbackrest/fetch.h"
 #include "backup/pgbackrest/listing.h"
 #include "common/files.h"
 #include "common/pure/checksum.h"

@@ -1,7 +1,6 @@
 /*
  * command.c: see command.h.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -19,7 +18,6 @@
 
 #define ARGUMENTS_MAX 32
 #define OUTPUT_BYTES_MAX ((size_t) 1 << 30)
-#define FETCH_US (600 * HA_SECOND_US)
 #define GRACE_US (5 * HA_SECOND_US)
 
 /* Its exit codes */
@@ -124,21 +122,4 @@ ha_pgbackrest_list_secrets(const HaRepository *repository, const char **paths)
 
 	ssh = ha_path("%s/.ssh", home != NULL ? home : "");
 	memcpy(paths, all, sizeof(all));
-}
-
-char *
-ha_pgbackrest_fetch(const HaRepository *repository, const char *name, size_t *count, HaFault *fault)
-{
-	HaPath data = ha_path("--pg1-path=%s/notes", repository->directory);
-	HaPath path = ha_repository_path(repository, "wal/fetched.%d", (int) getpid());
-	const char *const arguments[] = {"archive-get", data.text, "--reset-pg1-host", "--no-archive-async", name,
-									 path.text,		NULL};
-	char *bytes = NULL;
-
-	if (!ha_pgbackrest_succeeds(repository, arguments, FETCH_US, fault))
-		ha_fault_prefix(fault, "%s: ", name);
-	else if ((bytes = ha_files_read(path.text, OUTPUT_BYTES_MAX, count)) == NULL)
-		ha_fault(fault, NULL, "could not read \"%s\": %s", path.text, strerror(errno));
-	unlink(path.text);
-	return bytes;
 }

@@ -22,7 +22,4 @@ ha_pgbackrest_succeeds(const HaRepository *repository, const char *const *argume
 /* Fills in the places that can hold its keys: fewer than HA_CELL_HIDDEN_MAX. */
 extern void ha_pgbackrest_list_secrets(const HaRepository *repository, const char **paths);
 
-/* An archived file, to be freed. */
-extern char *ha_pgbackrest_fetch(const HaRepository *repository, const char *name, size_t *count, HaFault *fault);
-
 #endif

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "backup/pgbackrest/command.h"
+#include "backup/pgbackrest/fetch.h"
 #include "backup/wal_folder.h"
 #include "common/files.h"
 
