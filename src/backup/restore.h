@@ -7,6 +7,7 @@
 #ifndef HA_BACKUP_RESTORE_H
 #define HA_BACKUP_RESTORE_H
 
+#include "backup/drop_tracker.h"
 #include "backup/plan.h"
 #include "common/task.h"
 
@@ -72,10 +73,24 @@ extern char *ha_restore_ask(HaRestore *restore, const HaQuestion *question, HaFa
 /* Each name ends with a zero byte, and an empty name ends the list. The list is to be freed, and NULL with a fault. */
 extern char *ha_restore_list_databases(HaRestore *restore, HaFault *fault);
 
-/* restore_table.c: opens it, and prints SQL that makes TABLE_restored. `database` NULL: the one that has the table. */
-extern bool ha_restore_print_table(HaRestore *restore, const char *table, const char *database, HaFault *fault);
+/*
+ * restore_table.c: opens it, and prints SQL that makes TABLE_restored. `database` NULL: the one that has the table.
+ * If `drop` is not NULL, the SQL puts the table itself back. A drop without a table_oid is looked up by name.
+ */
+extern bool ha_restore_print_table(HaRestore *restore, const char *table, const char *database, const HaTableDrop *drop,
+								   HaFault *fault);
+
+/*
+ * Locks and empties the repository's scratch directory, and names a data directory in it. Returns the lock, or -1 with
+ * a fault. Closing empties the directory again, and does nothing for -1.
+ */
+extern int ha_restore_scratch_open(const HaRepository *repository, HaPath *data, HaFault *fault);
+extern void ha_restore_scratch_close(const HaRepository *repository, int lock);
 
 /* ---- Shared by the files of a restore ---- */
+
+/* Prints the script that undoes the drop. `database` is the name that the drop's database has in the open server. */
+extern bool ha_restore_print_dropped(HaRestore *restore, const char *database, const HaTableDrop *drop, HaFault *fault);
 
 /* The files of the plan's backup, checked, without recovery settings. */
 extern bool ha_pgbackrest_restore(HaRestore *restore, HaFault *fault);

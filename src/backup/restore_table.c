@@ -11,15 +11,24 @@
 #include <unistd.h>
 
 #include "backup/restore.h"
+#include "pgtools/login.h"
 
-/* Three letters: its kind; u if it or a partition is unlogged or foreign; c if other tables inherit from it. */
+#define ANSWER_SIZE 16
+
+static const char find_by_name[] =
+	"SELECT COALESCE(pg_catalog.to_regclass(:'table')::pg_catalog.oid, '0') AS id \\gset\n";
+
+/*
+ * Three letters: its kind; u if it or a partition is unlogged or foreign; c if other tables inherit from it. Its OID
+ * follows them.
+ */
 static const char find[] =
-	"SELECT COALESCE(pg_catalog.to_regclass(:'table')::pg_catalog.oid, '0') AS id \\gset\n"
 	"SET search_path = pg_catalog, pg_temp;\n"
 	"SELECT relkind::text || (SELECT max(CASE p.relkind WHEN 'f' THEN 'u' ELSE p.relpersistence::text END)"
 	" FROM pg_class p WHERE p.oid = c.oid"
 	" OR p.oid IN (SELECT relid FROM pg_partition_tree(c.oid))) || CASE WHEN relkind = 'r'"
-	" AND c.oid IN (SELECT inhparent FROM pg_inherits) THEN 'c' ELSE '-' END FROM pg_class c WHERE oid = :'id'::oid";
+	" AND c.oid IN (SELECT inhparent FROM pg_inherits) THEN 'c' ELSE '-' END || c.oid"
+	" FROM pg_class c WHERE oid = :'id'::oid";
 
 /*
  * Without a primary key no conflict tells which rows are there. They are compared as text, which every type has, in
@@ -62,7 +71,7 @@ static const char print[] =
 
 /* A database in which the name can't even be asked for, because of its encoding, has no such table. */
 static bool
-find_database(HaRestore *restore, HaQuestion *question, const char *all, char kind[4], HaFault *fault)
+find_database(HaRestore *restore, HaQuestion *question, const char *all, char kind[ANSWER_SIZE], HaFault *fault)
 {
 	const char *found = NULL;
 
@@ -77,7 +86,7 @@ find_database(HaRestore *restore, HaQuestion *question, const char *all, char ki
 			ha_repository_say(restore->plan->catalog->repository, "the database \"%s\" is skipped: %s",
 							  question->database, fault->text);
 		if (has)
-			snprintf(kind, 4, "%s", answer);
+			snprintf(kind, ANSWER_SIZE, "%s", answer);
 		free(answer);
 		if (has && found != NULL)
 			return ha_fault(fault, "specify the database with --database",
@@ -92,17 +101,57 @@ find_database(HaRestore *restore, HaQuestion *question, const char *all, char ki
 				 "the table specified with --table did not exist at the restore target");
 }
 
+/* Returns a list of databases as ha_restore_list_databases() does. A drop is found by OIDs, which no rename changes. */
+static char *
+list_candidates(HaRestore *restore, const char *database, const HaTableDrop *drop, HaFault *fault)
+{
+	char *list;
+
+	if (drop != NULL && drop->record.table_oid != 0)
+	{
+		HaPath script = ha_path("\\pset recordsep_zero\nSELECT datname FROM pg_database WHERE oid = '%u'",
+								(unsigned) drop->record.database_oid);
+
+		return ha_restore_ask(restore, &(HaQuestion){.database = HA_LOGIN_DATABASE, .script = script.text}, fault);
+	}
+	if (database == NULL)
+		return ha_restore_list_databases(restore, fault);
+	if (asprintf(&list, "%s%c", database, '\0') >= 0)
+		return list;
+	ha_fault(fault, NULL, "out of memory");
+	return NULL;
+}
+
+static bool
+print_dropped(HaRestore *restore, const char *database, HaTableDrop drop, const char *oid, HaFault *fault)
+{
+	if (drop.record.table_oid == 0)
+	{
+		drop.record.table_oid = (uint32_t) strtoul(oid, NULL, 10);
+		snprintf(drop.database, sizeof(drop.database), "%s", database);
+	}
+	if (!ha_restore_print_dropped(restore, database, &drop, fault))
+		return false;
+	ha_repository_say(restore->plan->catalog->repository,
+					  "load the SQL with psql on the leader, as a superuser or the table's owner; it connects to the "
+					  "database \"%s\" itself",
+					  drop.database);
+	return true;
+}
+
 bool
-ha_restore_print_table(HaRestore *restore, const char *table, const char *database, HaFault *fault)
+ha_restore_print_table(HaRestore *restore, const char *table, const char *database, const HaTableDrop *drop,
+					   HaFault *fault)
 {
 	HaPath variable = ha_path("table=%s", table);
-	HaPath only = ha_path("%s%c", database != NULL ? database : "", '\0'); /* This is a list of one name. */
-	HaQuestion question = {.by_reader = true, .users_path = true, .script = find, .variable = variable.text};
-	char kind[4] = "";
+	HaPath script = drop != NULL && drop->record.table_oid != 0 ?
+		ha_path("\\set id %u\n%s", (unsigned) drop->record.table_oid, find) :
+		ha_path("%s%s", find_by_name, find);
+	HaQuestion question = {.by_reader = true, .users_path = true, .script = script.text, .variable = variable.text};
+	char kind[ANSWER_SIZE] = "";
 	char *all = NULL;
-	bool ok = ha_restore_open(restore, fault) &&
-		(database != NULL || (all = ha_restore_list_databases(restore, fault)) != NULL) &&
-		find_database(restore, &question, database != NULL ? only.text : all, kind, fault);
+	bool ok = ha_restore_open(restore, fault) && (all = list_candidates(restore, database, drop, fault)) != NULL &&
+		find_database(restore, &question, all, kind, fault);
 
 	if (ok && (strchr("rp", kind[0]) == NULL || kind[1] != 'p'))
 		ok = ha_fault(fault, "specify a logged table, or a single logged partition, with --table",
@@ -111,9 +160,11 @@ ha_restore_print_table(HaRestore *restore, const char *table, const char *databa
 						  "rows" :
 						  "the relation specified with --table is not a permanent table");
 	question.script = print;
-	ok = ok && ha_restore_client(restore, &question, STDOUT_FILENO, fault);
+	ok = ok &&
+		(drop != NULL ? print_dropped(restore, question.database, *drop, kind + 3, fault) :
+						ha_restore_client(restore, &question, STDOUT_FILENO, fault));
 	ha_restore_close(restore);
-	if (ok)
+	if (ok && drop == NULL)
 		ha_repository_say(
 			restore->plan->catalog->repository,
 			"load the SQL into the database \"%s\" as the table's owner; then run the statement in the comment on "

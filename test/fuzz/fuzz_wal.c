@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "pgtools/pure/wal_reader.h"
+#include "backup/pure/table_name.h"
 #include "backup/pure/windows.h"
 #include "backup/pure/pgbackrest_error.h"
 
@@ -15,7 +16,27 @@ visit(void *self, const HaWalRecord *record)
 {
 	(void) self;
 	CHECK(record->start < record->end && strlen(record->name) < SEGMENT);
+	if (record->kind == HA_WAL_TABLE_DROP)
+	{
+		const char *schema = record->name + strlen(record->name) + 1;
+
+		CHECK(strlen(schema + strlen(schema) + 1) < SEGMENT);
+	}
 	return true;
+}
+
+/* A name that needs no escapes reads back as it was written. */
+static void
+read_as_table_name(const char *text)
+{
+	char bytes[SEGMENT];
+	HaText written = ha_text(bytes, sizeof(bytes));
+	HaTableName name, again;
+
+	if (!ha_table_name_parse(text, &name))
+		return;
+	ha_table_name_add(&written, &name);
+	CHECK(strchr(bytes, '\\') != NULL || (ha_table_name_parse(bytes, &again) && ha_table_name_matches(&again, &name)));
 }
 
 static void
@@ -52,6 +73,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size > 0)
 		memcpy(bytes + sizeof(head), data, size);
 	read_as_text((const char *) bytes + sizeof(head));
+	read_as_table_name((const char *) bytes + sizeof(head));
 	if (fresh.segment_bytes == 0)
 		ha_wal_reader_begin(&fresh, SEGMENT, 7, SEGMENT);
 	reader = fresh;

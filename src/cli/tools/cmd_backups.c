@@ -8,6 +8,7 @@
 #include "cli/command.h"
 #include "cli/commands.h"
 #include "backup/drill.h"
+#include "backup/drop_search.h"
 #include "backup/plan.h"
 #include "backup/verify.h"
 #include "common/files.h"
@@ -26,6 +27,7 @@ static struct
 	const char *programs;
 	const char *commits;
 	const char *until;
+	const char *table;
 	const char *aside;
 	bool json;
 	bool verify;
@@ -41,6 +43,8 @@ static const HaOption options[] =
 	 {"commits", HA_OPTION_TEXT, &given.commits, "TIME", "list the commits since this time, not the backups", 0, 0},
 	 {"aside", HA_OPTION_TEXT, &given.aside, "NAME", "use the WAL that was set aside in aside/NAME", 0, 0},
 	 {"until", HA_OPTION_TEXT, &given.until, "TIME", "list commits up to this time", 0, 0},
+	 {"table", HA_OPTION_TEXT, &given.table, "SCHEMA.TABLE",
+	  "list only commits that dropped or truncated this\ntable; the time of --commits is then optional", 0, 0},
 	 HA_STANZA_OPTIONS(given.stanza),
 	 HA_TIMELINE_OPTION(given.stanza),
 	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
@@ -199,13 +203,19 @@ verify_all(const HaCatalog *catalog, bool *well, HaFault *fault)
 /* ---- Commits ---- */
 
 #define WRITERS 4096
+#define SEGMENTS_AFTER_UNTIL 2
 
 typedef struct Listing
 {
 	int64_t from_us;
 	int64_t until_us;
 	HaLsn until;
+	HaLsn late_end; /* where reading ends unless a commit before until_us comes first; 0 = the last commit was one */
 	HaLsn marked;
+	HaTableName table;
+	HaDropTracker tracker;
+	int printed;
+	bool has_unnamed; /* a commit has removed files, and names no table */
 	struct
 	{
 		uint32_t xid;
@@ -215,14 +225,52 @@ typedef struct Listing
 	} writer[WRITERS];
 } Listing;
 
+/*
+ * Commits are not strictly in the order of their times, and a clock can be set back. So the segment after the first
+ * late commit is read, too.
+ */
+static bool
+wants_more(Listing *listing, const HaWalRecord *record)
+{
+	HaLsn size = repository.segment_bytes;
+
+	if (record->kind == HA_WAL_COMMIT && record->wall_us <= listing->until_us)
+		listing->late_end = 0;
+	else if (record->kind == HA_WAL_COMMIT && listing->late_end == 0)
+		listing->late_end = record->start - record->start % size + SEGMENTS_AFTER_UNTIL * size;
+	return record->end < listing->until && (listing->late_end == 0 || record->end < listing->late_end);
+}
+
 /* The amount of WAL tells the accident from the daily work. That of subtransactions is not counted. */
+static bool
+print_commit(Listing *listing, const HaWalRecord *record)
+{
+	size_t slot = record->xid % WRITERS;
+	bool drops = record->xid != 0 && listing->writer[slot].drops;
+	HaPath what = ha_drop_tracker_describe(&listing->tracker, given.table != NULL ? &listing->table : NULL);
+
+	listing->has_unnamed |= record->removes_files && listing->tracker.committed_count == 0;
+	if (given.table != NULL && what.text[0] == '\0')
+		return true;
+	if (what.text[0] == '\0')
+		what = ha_path("%s%s",
+					   drops ? "DROP DATABASE" :
+							   ha_moment_size(record->xid != 0 ? listing->writer[slot].bytes : 0).text,
+					   record->removes_files ? ", removed files" : "");
+	listing->printed++;
+	return printf("%-31s %10u %13s  " HA_LSN_FORMAT "\n", ha_moment_exact(record->wall_us).text,
+				  (unsigned) record->ended_xid, what.text,
+				  HA_LSN_ARGS(drops ? listing->writer[slot].marked : record->start)) > 0;
+}
+
 static bool
 list_commit(void *self, const HaWalRecord *record)
 {
 	Listing *listing = self;
 	size_t slot = record->xid % WRITERS;
-	bool drops;
 
+	if (!ha_drop_tracker_read(&listing->tracker, record))
+		return false;
 	if (record->xid != 0 && listing->writer[slot].xid != record->xid)
 	{
 		listing->writer[slot].xid = record->xid;
@@ -235,12 +283,10 @@ list_commit(void *self, const HaWalRecord *record)
 	if (record->kind == HA_WAL_DATABASE_DROP && listing->writer[slot].marked != 0)
 		listing->writer[slot].drops = true;
 	listing->writer[slot].bytes += record->xid != 0 ? record->end - record->start : 0;
-	if (record->kind != HA_WAL_COMMIT || record->wall_us < listing->from_us || record->wall_us > listing->until_us)
-		return record->end < listing->until;
-	drops = record->xid != 0 && listing->writer[slot].drops;
-	return printf("%-31s %10u %13s  " HA_LSN_FORMAT "\n", ha_moment_exact(record->wall_us).text, (unsigned) record->xid,
-				  drops ? "DROP DATABASE" : ha_moment_size(record->xid != 0 ? listing->writer[slot].bytes : 0).text,
-				  HA_LSN_ARGS(drops ? listing->writer[slot].marked : record->start)) > 0;
+	if (record->kind == HA_WAL_COMMIT && record->wall_us >= listing->from_us && record->wall_us <= listing->until_us &&
+		!print_commit(listing, record))
+		return false;
+	return wants_more(listing, record);
 }
 
 static bool
@@ -249,8 +295,10 @@ list_commits(const HaCatalog *catalog, HaFault *fault)
 	static Listing listing = {.until_us = INT64_MAX};
 	HaScan scan = {.wal = &catalog->wal, .visit = list_commit, .self = &listing};
 	const HaBackup *from = NULL;
+	bool ok;
 
-	if (!ha_moment_parse(given.commits, &listing.from_us, fault) ||
+	if ((given.commits[0] != '\0' && !ha_moment_parse(given.commits, &listing.from_us, fault)) ||
+		(given.table != NULL && !ha_drop_search_parse_name(given.table, &listing.table, fault)) ||
 		(given.until != NULL && !ha_moment_parse(given.until, &listing.until_us, fault)))
 		return false;
 	for (int i = 0; i < catalog->count; i++)
@@ -265,14 +313,33 @@ list_commits(const HaCatalog *catalog, HaFault *fault)
 		return ha_fault(fault, NULL, "--until is before --commits");
 	if (ha_repository_has_stanza(catalog->repository))
 		ha_command_say("only archived commits are listed; run pg_switch_wal() to archive the newest commits");
-	if (listing.from_us < from->ended_us)
+	if (given.commits[0] != '\0' && listing.from_us < from->ended_us)
 		ha_command_say("nothing before %s can be restored, and earlier commits may be missing from this list",
 					   ha_moment_text(from->ended_us).text);
 	if (listing.from_us > ha_clock_wall_us())
 		ha_command_say("%s is in the future", ha_moment_text(listing.from_us).text);
 	listing.until = ha_plan_horizon(catalog, from->end_lsn, listing.until_us);
 	printf("%-31s %10s %13s  %s\n", "committed", "xid", "WAL", "undone by --to");
-	return ha_scan_run(&scan, from->end_lsn - from->end_lsn % repository.segment_bytes, fault) != HA_WAL_DAMAGED;
+	ok = ha_scan_run(&scan, from->end_lsn - from->end_lsn % repository.segment_bytes, fault) != HA_WAL_DAMAGED;
+	if (!ha_drop_tracker_close(&listing.tracker, fault) || !ok)
+		return false;
+	if (given.table != NULL && listing.printed == 0)
+		ha_command_say("no DROP or TRUNCATE of this table was found%s",
+					   listing.has_unnamed ? "; " HA_DROP_SEARCH_UNNAMED : "");
+	return true;
+}
+
+/* The option parser has no optional values, and would take the next option for the time. */
+static void
+allow_commits_without_time(int argc, char **argv)
+{
+	static char without_time[] = "--commits=";
+
+	for (int i = 1; i < argc; i++)
+	{
+		if (strcmp(argv[i], "--commits") == 0 && (i + 1 == argc || strncmp(argv[i + 1], "--", 2) == 0))
+			argv[i] = without_time;
+	}
 }
 
 int
@@ -286,8 +353,13 @@ ha_cmd_backups(int argc, char **argv)
 	bool well = true;
 	bool ok;
 
+	allow_commits_without_time(argc, argv);
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
+	if (given.commits != NULL && given.commits[0] == '\0' && given.table == NULL)
+		return ha_command_misuse(&command, "--commits needs a time, or --table");
+	if (given.commits == NULL && given.table != NULL)
+		given.commits = "";
 	if (given.directory == NULL || (given.until != NULL && given.commits == NULL))
 		return ha_command_misuse(&command, given.directory == NULL ? "--dir is required" : "--until needs --commits");
 	ok = ha_pgbackrest_open(&repository, given.directory, &given.stanza, given.programs, ha_command_teller(), &fault) &&

@@ -11,6 +11,7 @@
 #include "cli/commands.h"
 #include "cli/setup/cmd_create.h"
 #include "cli/reach.h"
+#include "backup/drop_search.h"
 #include "backup/restore.h"
 #include "peer/address.h"
 #include "common/clock.h"
@@ -41,12 +42,15 @@ static struct
 	const char *aside;
 	HaOptionList locations;
 	bool as_cluster;
+	bool before_drop;
 	bool dry_run;
 	HaStanzaOptions stanza;
 } given;
 
 static HaRepository repository;
 static HaRestore restore;
+static HaTableDrop drop;
+static int scratch_lock = -1;
 
 static const HaOption options[] =
 	{{"dir", HA_OPTION_TEXT, &given.directory, "DIR", "the repository", 0, 0},
@@ -60,7 +64,9 @@ static const HaOption options[] =
 	 {"aside", HA_OPTION_TEXT, &given.aside, "NAME", "use the WAL that was set aside in aside/NAME", 0, 0},
 	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "check the WAL and show the plan only", 0, 0},
 	 {"table", HA_OPTION_TEXT, &given.table, "SCHEMA.TABLE",
-	  "print SQL that creates and fills TABLE_restored;\nthe data directory is removed afterwards", 0, 0},
+	  "print SQL that creates and fills TABLE_restored;\n--data is optional, and is removed afterwards", 0, 0},
+	 {"before-drop", HA_OPTION_FLAG, &given.before_drop, NULL,
+	  "find the table's DROP or TRUNCATE, and print SQL\nthat puts the table back; --to is optional", 0, 0},
 	 {"database", HA_OPTION_TEXT, &given.database, "NAME", "the table's database, if the name is ambiguous", 0, 0},
 	 {"as-cluster", HA_OPTION_FLAG, &given.as_cluster, NULL,
 	  "start the server as the first member of a new cluster;\nmore options of create may follow --", 0, 0},
@@ -88,7 +94,10 @@ check_given(bool operands)
 	char host[HA_HOST_SIZE];
 	uint16_t port;
 
-	if (given.directory == NULL || given.to == NULL || (given.data == NULL && !given.dry_run))
+	if (given.before_drop && (given.table == NULL || given.directory == NULL))
+		ha_command_misuse(&command, "--before-drop needs --dir and --table");
+	else if (given.directory == NULL || (given.to == NULL && !given.before_drop) ||
+			 (given.data == NULL && !given.dry_run && given.table == NULL))
 		ha_command_misuse(&command, "--dir, --to and --data are required");
 	else if (given.as_cluster && (given.name == NULL || given.address == NULL || given.peer == NULL))
 		ha_command_misuse(&command, "--as-cluster needs --name, --address and --peer");
@@ -242,9 +251,10 @@ carry_out(HaPlan *plan, HaFault *fault)
 		ha_command_say("recovery ended at " HA_LSN_FORMAT ", as expected, after %s", HA_LSN_ARGS(restore.reached_lsn),
 					   ha_moment_length(ha_clock_now().mono_us - began_us).text);
 	ok = ok &&
-		(given.table != NULL ? ha_restore_print_table(&restore, given.table, given.database, fault) :
-							   ha_restore_finish(&restore, fault));
-	if (!ok && fault->lasting && restore.recover_us != 0)
+		(given.table != NULL ?
+			 ha_restore_print_table(&restore, given.table, given.database, given.before_drop ? &drop : NULL, fault) :
+			 ha_restore_finish(&restore, fault));
+	if (!ok && fault->lasting && restore.recover_us != 0 && scratch_lock < 0)
 		ha_command_say("\"%s\" was kept for inspection, but it does not contain the requested data", restore.data.text);
 	else if (!ok || given.table != NULL)
 	{
@@ -296,12 +306,36 @@ plan_and_restore(HaCatalog *catalog, const HaTarget *target, HaFault *fault)
 	}
 }
 
+/* Fills in what --table lets the user omit. The limit makes a restore stop before it fills the repository's disk. */
+static bool
+prepare_table(const HaCatalog *catalog, HaTarget *target, HaFault *fault)
+{
+	static HaPath position;
+	static HaPath data;
+
+	if (given.before_drop &&
+		!ha_drop_search(catalog, given.table, given.database, given.to != NULL ? target : NULL, &drop, fault))
+		return false;
+	if (given.to == NULL)
+	{
+		position = ha_path(HA_LSN_FORMAT, HA_LSN_ARGS(drop.commit_lsn));
+		given.to = position.text;
+		*target = (HaTarget){.kind = HA_TARGET_LSN, .text = given.to, .lsn = drop.commit_lsn};
+	}
+	if (given.data != NULL || given.dry_run)
+		return true;
+	scratch_lock = ha_restore_scratch_open(&repository, &data, fault);
+	given.data = data.text;
+	restore.limit_us = 7 * HA_DAY_US;
+	return scratch_lock >= 0;
+}
+
 int
 ha_cmd_restore(int argc, char **argv)
 {
 	HaFault fault = {.text = ""};
 	HaCatalog catalog = {0};
-	HaTarget target;
+	HaTarget target = {0};
 	HaExit code;
 	int operand;
 	int lock = -1;
@@ -311,7 +345,7 @@ ha_cmd_restore(int argc, char **argv)
 		return code;
 	if (!check_given(operand < argc))
 		return HA_EXIT_USAGE;
-	if (!ha_target_parse(given.to, &target, &fault))
+	if (given.to != NULL && !ha_target_parse(given.to, &target, &fault))
 		return ha_command_misuse(&command, "--to: %s; %s", fault.text, fault.hint);
 	ha_process_catch_signals();
 	ok = (given.data == NULL || is_free(given.data, &fault)) &&
@@ -322,7 +356,10 @@ ha_cmd_restore(int argc, char **argv)
 		ha_repository_find_programs(&repository, given.programs, &fault);
 	if (ok)
 		lock = ha_repository_lock(&repository, HA_LOCK_READ, HA_DAY_US);
-	ok = ok && ha_catalog_open(&catalog, &repository, &fault) && plan_and_restore(&catalog, &target, &fault);
+	ok = ok && ha_catalog_open(&catalog, &repository, &fault) &&
+		(given.table == NULL || prepare_table(&catalog, &target, &fault)) &&
+		plan_and_restore(&catalog, &target, &fault);
+	ha_restore_scratch_close(&repository, scratch_lock);
 	ha_catalog_close(&catalog);
 	close(lock);
 	if (!ok)

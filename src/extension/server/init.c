@@ -12,6 +12,7 @@
 #include "access/xlog.h"
 #include "activity/server/replicate.h"
 #include "alerts/server/shmem.h"
+#include "backup/server/drop_record.h"
 #include "cluster/server/guc_hooks.h"
 #include "cluster/server/shmem.h"
 #include "common/controldata_utils.h"
@@ -144,6 +145,7 @@ _PG_init(void)
 	ha_shmem_install(shmem_parts, before_recovery);
 	ha_no_jit_install();
 	ha_ddl_hook_install();
+	ha_drop_record_install();
 	ha_wal_format_install(wal_subjects, ha_preflight_member);
 	ha_standby_install(ha_preflight_member);
 	if (!ha_preflight_member)

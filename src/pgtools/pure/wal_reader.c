@@ -47,6 +47,16 @@ typedef struct Header
 #define INFO_SWITCH 0x40
 #define INFO_RESTORE_POINT 0x70
 #define INFO_COMMIT_PREPARED 0x30
+#define INFO_ABORT 0x20
+#define INFO_ABORT_PREPARED 0x40
+#define INFO_HAS_PARTS 0x80
+#define PART_DATABASE 0x1
+#define PART_SUBTRANSACTIONS 0x2
+#define PART_FILES 0x4
+#define PART_INVALIDATIONS 0x8
+#define PART_PREPARED 0x10
+#define PART_STATISTICS 0x100
+#define MAGIC_17 0xD116
 #define ID_TOP_XID 252
 #define ID_ORIGIN 253
 #define ID_DATA_LONG 254
@@ -121,6 +131,35 @@ is_shared(const HaWalReader *reader)
 	return shared;
 }
 
+/* A number beyond the bytes that were kept of the record reads as 0. */
+static uint32_t
+number_at(const HaWalReader *reader, uint64_t at)
+{
+	uint32_t number = 0;
+
+	if (at + sizeof(number) <= reader->total && at + sizeof(number) <= sizeof(reader->head) - ZEROS)
+		memcpy(&number, reader->head + at, sizeof(number));
+	return number;
+}
+
+/* The xid of a prepared transaction is not in the header, but follows several lists (ParseCommitRecord()). */
+static void
+describe_transaction_end(HaWalReader *reader, const Header *header, HaWalRecord *record)
+{
+	const uint32_t lists[][2] = {{PART_SUBTRANSACTIONS, 4},
+								 {PART_FILES, 12},
+								 {PART_STATISTICS, reader->magic > MAGIC_17 ? 16 : 12},
+								 {PART_INVALIDATIONS, 16}};
+	uint64_t at = (uint64_t) (main_data(reader) - reader->head) + sizeof(int64_t);
+	uint32_t parts = header->info & INFO_HAS_PARTS ? number_at(reader, at) : 0;
+
+	at += parts & PART_DATABASE ? 12 : 4;
+	for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
+		at += parts & lists[i][0] ? 4 + (uint64_t) number_at(reader, at) * lists[i][1] : 0;
+	record->ended_xid = parts & PART_PREPARED ? number_at(reader, at) : header->xid;
+	record->removes_files = (parts & PART_FILES) != 0;
+}
+
 static void
 describe(HaWalReader *reader, const Header *header, HaWalRecord *record)
 {
@@ -130,6 +169,22 @@ describe(HaWalReader *reader, const Header *header, HaWalRecord *record)
 	{
 		record->kind = HA_WAL_COMMIT;
 		record->wall_us = wall_time(main_data(reader));
+		describe_transaction_end(reader, header, record);
+	}
+	else if (header->manager == MANAGER_TRANSACTION &&
+			 ((info & 0x70) == INFO_ABORT || (info & 0x70) == INFO_ABORT_PREPARED))
+	{
+		record->kind = HA_WAL_ABORT;
+		describe_transaction_end(reader, header, record);
+	}
+	else if (header->manager == MANAGER_XLOG && info == INFO_NOOP &&
+			 strcmp((const char *) main_data(reader), HA_WAL_TABLE_DROP_HEAD) == 0)
+	{
+		const uint8_t *data = main_data(reader) + sizeof(HA_WAL_TABLE_DROP_HEAD);
+
+		record->kind = HA_WAL_TABLE_DROP;
+		memcpy(&record->drop, data, sizeof(record->drop));
+		record->name = (const char *) data + sizeof(record->drop);
 	}
 	else if (header->manager == MANAGER_XLOG && info == INFO_RESTORE_POINT)
 	{

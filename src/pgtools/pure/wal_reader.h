@@ -19,6 +19,18 @@
 /* The content of an XLOG_NOOP record that precedes a commit which no client asked for, in the same transaction. */
 #define HA_WAL_INTERNAL_TEXT "pg_haops internal"
 
+/* The head of an XLOG_NOOP record that names a table which its transaction has dropped or truncated. */
+#define HA_WAL_TABLE_DROP_HEAD "pg_haops drop 1"
+
+/* This follows that head. Then come the names of the database, the schema and the table, each with a zero byte. */
+typedef struct HaWalTableDrop
+{
+	uint32_t database_oid;
+	uint32_t table_oid;
+	uint16_t truncated;
+	uint16_t is_partition;
+} HaWalTableDrop;
+
 typedef enum HaWalKind
 {
 	HA_WAL_OTHER,
@@ -29,7 +41,9 @@ typedef enum HaWalKind
 	HA_WAL_TABLESPACE,
 	HA_WAL_DATABASE_MARK, /* a shared catalog is changed in place: DROP DATABASE begins so, outside of its transaction
 						   */
-	HA_WAL_DATABASE_DROP
+	HA_WAL_DATABASE_DROP,
+	HA_WAL_ABORT,
+	HA_WAL_TABLE_DROP /* the name is the first of its three */
 } HaWalKind;
 
 typedef struct HaWalRecord
@@ -40,6 +54,10 @@ typedef struct HaWalRecord
 	uint32_t xid;
 	int64_t wall_us;  /* of a commit or a restore point, since 1970 */
 	const char *name; /* of a restore point; the location of a tablespace. Foreign, and valid during the visit only */
+
+	uint32_t ended_xid;	 /* of a commit or an abort, also of a prepared transaction; 0 = not known */
+	bool removes_files;	 /* of a commit: it removes the files of a relation */
+	HaWalTableDrop drop; /* of HA_WAL_TABLE_DROP */
 } HaWalRecord;
 
 typedef enum HaWalEnd
