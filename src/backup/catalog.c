@@ -271,6 +271,17 @@ ha_catalog_find(const HaCatalog *catalog, const char *id)
 	return -1;
 }
 
+/* A drill proves nothing about the backups in another pgBackRest repository. */
+static void
+add_drill(HaCatalog *catalog, const char *name)
+{
+	json_t *note = ha_repository_note(catalog->repository, name);
+
+	if (ha_repository_note_applies(catalog->repository, note))
+		json_array_append(catalog->drills, note);
+	json_decref(note);
+}
+
 static bool
 add_folder(HaCatalog *catalog, const char *folder, const char *ending, HaFault *fault)
 {
@@ -286,7 +297,7 @@ add_folder(HaCatalog *catalog, const char *folder, const char *ending, HaFault *
 		if (is_id(name, ending))
 			ok = ok && add_backup(catalog, name);
 		else if (strncmp(name, "drill-", 6) == 0 && is_id(name + 6, ".json"))
-			json_array_append_new(catalog->drills, ha_repository_note(catalog->repository, strsep(&name, ".")));
+			add_drill(catalog, strsep(&name, "."));
 		free(names[i]);
 	}
 	if (count >= 0)
@@ -436,25 +447,29 @@ ha_catalog_newest(const HaCatalog *catalog, bool full)
 }
 
 json_t *
-ha_catalog_backups(const HaCatalog *catalog)
+ha_backup_row(const HaBackup *backup, const char *parent)
 {
-	json_t *rows = json_array();
+	json_t *row = note_of(backup);
 
-	for (const HaBackup *backup = catalog->backup; backup != NULL && backup < catalog->backup + catalog->count;
-		 backup++)
+	if (backup->state == HA_BACKUP_GOOD && backup->proven_us != 0)
+		ha_json_set_text(row, "state", "proven");
+	if (backup->state == HA_BACKUP_GOOD && backup->bad_pages[0] != '\0')
+		ha_json_set_text(row, "reason", ha_path("the backup has damaged pages: %s", backup->bad_pages).text);
+	ha_json_set_text(row, "parent", parent);
+	json_object_set_new(row, "timeline", backup->tli != 0 ? json_integer(backup->tli) : json_null());
+	ha_json_set_lsn(row, "start_lsn", backup->start_lsn);
+	ha_json_set_lsn(row, "end_lsn", backup->end_lsn);
+	ha_json_set_time(row, "proven", backup->proven_us);
+	return row;
+}
+
+void
+ha_catalog_add_own_rows(const HaCatalog *catalog, json_t *rows)
+{
+	for (int i = 0; i < catalog->count; i++)
 	{
-		json_t *row = note_of(backup);
+		int parent = catalog->backup[i].parent;
 
-		if (backup->state == HA_BACKUP_GOOD && backup->proven_us != 0)
-			ha_json_set_text(row, "state", "proven");
-		if (backup->state == HA_BACKUP_GOOD && backup->bad_pages[0] != '\0')
-			ha_json_set_text(row, "reason", ha_path("the backup has damaged pages: %s", backup->bad_pages).text);
-		ha_json_set_text(row, "parent", backup->parent >= 0 ? catalog->backup[backup->parent].id : "");
-		json_object_set_new(row, "timeline", backup->tli != 0 ? json_integer(backup->tli) : json_null());
-		ha_json_set_lsn(row, "start_lsn", backup->start_lsn);
-		ha_json_set_lsn(row, "end_lsn", backup->end_lsn);
-		ha_json_set_time(row, "proven", backup->proven_us);
-		json_array_append_new(rows, row);
+		json_array_append_new(rows, ha_backup_row(&catalog->backup[i], parent >= 0 ? catalog->backup[parent].id : ""));
 	}
-	return rows;
 }

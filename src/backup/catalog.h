@@ -116,6 +116,15 @@ extern bool ha_catalog_awaits_wal(const HaCatalog *catalog);
 
 /* ---- As data, with the columns of the views haops.backups and haops.restore_windows. The caller's ---- */
 
+extern json_t *ha_backup_row(const HaBackup *backup, const char *parent);
+
+/* These rows are the catalog's backups. */
+extern void ha_catalog_add_own_rows(const HaCatalog *catalog, json_t *rows);
+
+/* These rows name the other repositories that get no backups. They start at started_us, or for 0 at the attempt. */
+extern void ha_catalog_add_failure_rows(const HaCatalog *catalog, int64_t started_us, json_t *rows);
+
+/* This function returns both kinds of rows, and rows that point to the stanza's other backups. */
 extern json_t *ha_catalog_backups(const HaCatalog *catalog);
 extern json_t *ha_catalog_windows(const HaCatalog *catalog);
 

@@ -77,6 +77,7 @@ read_cluster(HaRepository *repository, HaFault *fault)
 	snprintf(repository->stanza.config, sizeof(repository->stanza.config), "%s",
 			 ha_json_text(file, "pgbackrest_config"));
 	repository->stanza.repo = (int) json_integer_value(json_object_get(file, "pgbackrest_repo"));
+	repository->stanza.own_repo = repository->stanza.repo;
 	json_decref(file);
 	if (access(path.text, R_OK) != 0)
 		return ha_fault(fault,
@@ -240,13 +241,25 @@ bool
 ha_repository_write_note(const HaRepository *repository, const char *name, json_t *note, HaFault *fault)
 {
 	HaPath path = ha_repository_path(repository, "notes/%s.json", name);
-	char *text = json_dumps(note, JSON_INDENT(2) | JSON_REAL_PRECISION(12));
-	bool ok = text != NULL && ha_files_write(path.text, text, strlen(text), 0600);
+	char *text;
+	bool ok;
 
+	if (ha_repository_uses_other_repo(repository))
+		json_object_set_new(note, "pgbackrest_repo", json_integer(repository->stanza.repo));
+	text = json_dumps(note, JSON_INDENT(2) | JSON_REAL_PRECISION(12));
+	ok = text != NULL && ha_files_write(path.text, text, strlen(text), 0600);
 	if (!ok)
 		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
 	free(text);
 	return ok;
+}
+
+bool
+ha_repository_note_applies(const HaRepository *repository, const json_t *note)
+{
+	json_int_t repo = json_integer_value(json_object_get(note, "pgbackrest_repo"));
+
+	return repo != 0 ? repo == repository->stanza.repo : !ha_repository_uses_other_repo(repository);
 }
 
 const char *

@@ -22,6 +22,7 @@ typedef struct HaStanza
 	char name[64];		   /* empty = the built-in engine */
 	char config[PATH_MAX]; /* empty = pgBackRest's default */
 	int repo;
+	int own_repo; /* the one that the directory remembers; 0 = the directory is new */
 } HaStanza;
 
 typedef struct HaRepository
@@ -47,6 +48,13 @@ static inline bool
 ha_repository_has_stanza(const HaRepository *repository)
 {
 	return repository->stanza.name[0] != '\0';
+}
+
+/* This function tells whether --pgbackrest-repo has chosen another repository than the directory's own. */
+static inline bool
+ha_repository_uses_other_repo(const HaRepository *repository)
+{
+	return repository->stanza.own_repo != 0 && repository->stanza.own_repo != repository->stanza.repo;
 }
 
 /* Who holds what. Locks are on directories, so they can be had in a repository that is read-only. */
@@ -95,7 +103,12 @@ extern uint64_t ha_repository_reserve(const char *path);
 
 /* An object, empty when the note is missing or damaged. The caller's. */
 extern json_t *ha_repository_note(const HaRepository *repository, const char *name);
+
+/* A note about another pgBackRest repository than the directory's own gets the number of that repository. */
 extern bool ha_repository_write_note(const HaRepository *repository, const char *name, json_t *note, HaFault *fault);
+
+/* This function tells whether a note was written for the pgBackRest repository that is in use. */
+extern bool ha_repository_note_applies(const HaRepository *repository, const json_t *note);
 
 /* Values of an object. What is missing reads as "" or 0, and these are written as null. Texts are made ASCII. */
 extern const char *ha_json_text(const json_t *note, const char *name);

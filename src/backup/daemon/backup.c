@@ -236,6 +236,7 @@ open_server(HaBackupServer *server, const HaBackupOrder *order, bool may_be_new,
 		!ha_pgbackrest_configure(repository, &order->stanza, fault))
 		return false;
 	repository->listed_only = true;
+	repository->stanza.own_repo = repository->stanza.repo;
 	if (ha_repository_has_stanza(repository) && order->builtin_option != NULL)
 		return ha_fault(fault, "set retention and compression in pgBackRest's configuration",
 						"%s cannot be used with a pgBackRest stanza", order->builtin_option);

@@ -8,6 +8,7 @@
 
 #include "backup/daemon/backup.h"
 #include "backup/catalog.h"
+#include "common/moment.h"
 #include "pgtools/login.h"
 #include "pgtools/pgconn.h"
 #include "backup/pure/retention.h"
@@ -75,6 +76,16 @@ typedef struct HaConninfo
 {
 	char text[HA_LOGIN_CONNINFO_SIZE];
 } HaConninfo;
+
+/* From the last moment of the schedule before last_us on, so that it stays at its hour when summer time ends. */
+static inline int64_t
+ha_backup_due_us(const HaBackupOrder *order, int64_t last_us, HaUs every_us, int64_t now_us)
+{
+	int64_t anchor_us = 0;
+
+	ha_moment_parse_weekly(order->at, last_us, &anchor_us);
+	return ha_retention_due_us(last_us, anchor_us, every_us, now_us);
+}
 
 /* ---- cluster.c ---- */
 
@@ -163,6 +174,17 @@ extern void ha_backup_forget_remedies(const HaBackupServer *server, const HaCata
 
 /* When it was last tried; 0 = not since the urgency began. */
 extern int64_t ha_backup_remedied_us(const HaBackupServer *server, const HaRemedy *remedy);
+
+/* ---- pgbackrest_backup.c ---- */
+
+/* This function has pgBackRest take one backup into `repository`, from the leader if its standby is of no use. */
+extern bool ha_backup_run_pgbackrest(const HaBackupServer *server, const HaRepository *repository, bool incremental,
+									 HaFault *fault);
+
+/* ---- other_repositories.c ---- */
+
+/* The scheduler calls this function in each turn. It visits at most one repository, and returns whether it did. */
+extern bool ha_backup_serve_other_repositories(const HaBackupServer *server);
 
 /* ---- expire.c ---- */
 

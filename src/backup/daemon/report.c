@@ -84,13 +84,38 @@ describe_server(const HaBackupServer *server, const HaCatalog *catalog, const Ha
 	return row;
 }
 
+/*
+ * The rule backup_failing reads only the newest row. So another pgBackRest repository that fails is reported as failing
+ * now, unless that would hide a problem with the last backup in the directory's own repository.
+ */
+static json_t *
+describe_backups(const HaCatalog *catalog)
+{
+	const HaBackup *last = NULL;
+	json_t *rows = json_array();
+
+	for (int i = 0; i < catalog->count; i++)
+	{
+		const HaBackup *backup = &catalog->backup[i];
+
+		if (backup->state >= HA_BACKUP_FAILED && (last == NULL || backup->started_us >= last->started_us))
+			last = backup;
+	}
+	ha_catalog_add_own_rows(catalog, rows);
+	ha_catalog_add_failure_rows(catalog,
+								last != NULL && last->state <= HA_BACKUP_DAMAGED ? last->started_us - HA_SECOND_US :
+																				   ha_clock_wall_us(),
+								rows);
+	return rows;
+}
+
 /* A catalog that can't be read is reported as one without backups: nothing could be restored from it. */
 static char *
 compose(const HaBackupServer *server, const HaCatalog *catalog, const HaFault *trouble)
 {
 	json_t *drills = json_array();
 	json_t *report = json_pack("{so so so so}", "server", describe_server(server, catalog, trouble), "backups",
-							   trouble == NULL ? ha_catalog_backups(catalog) : json_array(), "windows",
+							   trouble == NULL ? describe_backups(catalog) : json_array(), "windows",
 							   trouble == NULL ? ha_catalog_windows(catalog) : json_array(), "drills", drills);
 	size_t count = json_array_size(catalog->drills);
 	char *text;

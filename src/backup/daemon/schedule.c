@@ -77,16 +77,6 @@ expire(Scheduler *s)
 
 /* ---- What is due ---- */
 
-/* From the last moment of the schedule before last_us on, so that it stays at its hour when summer time ends. */
-static int64_t
-due_us(const Scheduler *s, int64_t last_us, HaUs every_us, int64_t now_us)
-{
-	int64_t anchor_us = 0;
-
-	ha_moment_parse_weekly(s->server->order->at, last_us, &anchor_us);
-	return ha_retention_due_us(last_us, anchor_us, every_us, now_us);
-}
-
 /* A listing of another history would show the cluster's backups as discarded. */
 static bool
 follows_leader(const Scheduler *s)
@@ -110,7 +100,7 @@ full_due_us(Scheduler *s, const HaUrgency *urgent, const HaRemedy *remedy, int64
 	if (urgent == NULL)
 	{
 		ha_backup_complain(s->server, &s->said_in_vain, NULL);
-		return due_us(s, ha_catalog_newest(&s->catalog, true)->started_us, every_us, now_us);
+		return ha_backup_due_us(s->server->order, ha_catalog_newest(&s->catalog, true)->started_us, every_us, now_us);
 	}
 	remedied_us = ha_backup_remedied_us(s->server, remedy);
 	if (remedied_us == 0)
@@ -119,7 +109,7 @@ full_due_us(Scheduler *s, const HaUrgency *urgent, const HaRemedy *remedy, int64
 			 "a full backup did not fix the problem, so the next full backup will run only on schedule: %s",
 			 urgent->text);
 	ha_backup_complain(s->server, &s->said_in_vain, &fault);
-	return due_us(s, remedied_us, every_us, now_us);
+	return ha_backup_due_us(s->server->order, remedied_us, every_us, now_us);
 }
 
 /* After a change of timeline a summary of WAL can be stale, in releases before the autumn of 2026. */
@@ -160,7 +150,8 @@ back_up(Scheduler *s, int64_t now_us)
 	HaRemedy remedy = ha_backup_remedy_for(s->server, urgent);
 	int64_t full_us = full_due_us(s, urgent, &remedy, now_us);
 	int64_t incremental_us = urgent == NULL && (board->summarizes || ha_repository_has_stanza(s->repository)) ?
-		due_us(s, ha_catalog_newest(&s->catalog, false)->started_us, order->incremental_every_us, now_us) :
+		ha_backup_due_us(order, ha_catalog_newest(&s->catalog, false)->started_us, order->incremental_every_us,
+						 now_us) :
 		INT64_MAX;
 	unsigned requests = board->requests & (HA_REQUEST_FULL | HA_REQUEST_INCREMENTAL);
 
@@ -207,7 +198,7 @@ drill(Scheduler *s, int64_t now_us)
 			started_us;
 	}
 	board->next_drill_us = s->server->order->drill_every_us != 0 && newest != NULL ?
-		due_us(s, last_us, s->server->order->drill_every_us, now_us) :
+		ha_backup_due_us(s->server->order, last_us, s->server->order->drill_every_us, now_us) :
 		0;
 	if ((atomic_fetch_and(&board->requests, ~HA_REQUEST_DRILL) & HA_REQUEST_DRILL) == 0 &&
 		(board->next_drill_us == 0 || board->next_drill_us > now_us || !is_over(&s->drills)))
@@ -312,6 +303,8 @@ ha_backup_schedule(const HaBackupServer *server)
 			worked = drilled || back_up(&s, now_us) || (drilled = drill(&s, now_us));
 		}
 		ha_catalog_close(&s.catalog);
+		if (ha_repository_has_stanza(s.repository) && ha_backup_serve_other_repositories(server))
+			worked = true;
 		if (!worked)
 		{
 			drilled = true;

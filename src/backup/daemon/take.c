@@ -483,7 +483,9 @@ take_with_pgbackrest(Take *take, HaFault *fault)
 
 	backup->incremental = take->parent != NULL;
 	memcpy(backup->tablespaces, take->server->board->tablespaces, sizeof(backup->tablespaces));
-	if (!enter(take, HA_BACKUP_COPYING, fault) || !ha_pgbackrest_back_up(take->repository, backup, fault))
+	if (!enter(take, HA_BACKUP_COPYING, fault) ||
+		!ha_backup_run_pgbackrest(take->server, take->repository, backup->incremental, fault) ||
+		!ha_pgbackrest_read_newest(take->repository, backup, fault))
 		return false;
 	unlink(attempt.text);
 	return true;

@@ -126,6 +126,14 @@ identify(HaRepository *repository, const json_t *info, const char *programs, HaF
 	return false;
 }
 
+static bool
+refuse_root(HaFault *fault)
+{
+	return geteuid() != 0 ||
+		ha_fault(fault, "run the command as the user who owns the backups",
+				 "cannot run as root, because the backup server could not read the files that root creates");
+}
+
 bool
 ha_pgbackrest_open(HaRepository *repository, const char *directory, const HaStanzaOptions *options,
 				   const char *programs, HaTeller teller, HaFault *fault)
@@ -133,12 +141,12 @@ ha_pgbackrest_open(HaRepository *repository, const char *directory, const HaStan
 	json_t *info;
 	bool ok;
 
-	if (!ha_repository_open(repository, directory, options->name != NULL, teller, fault) ||
-		!ha_pgbackrest_configure(repository, options, fault))
+	/* With --stanza the directory may be created, and its owner would then be root. */
+	if ((options->name != NULL && !refuse_root(fault)) ||
+		!ha_repository_open(repository, directory, options->name != NULL, teller, fault) ||
+		!ha_pgbackrest_configure(repository, options, fault) ||
+		(ha_repository_has_stanza(repository) && !refuse_root(fault)))
 		return false;
-	if (ha_repository_has_stanza(repository) && geteuid() == 0)
-		return ha_fault(fault, "run the command as the user who owns the backups",
-						"cannot run as root, because the backup server could not read the files that root creates");
 	if (options->timeline != 0 && !ha_repository_has_stanza(repository))
 		return ha_fault(fault, "use --aside to access WAL that a failover discarded",
 						"--timeline needs a pgBackRest stanza: this repository holds only the cluster's history");

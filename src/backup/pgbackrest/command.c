@@ -19,6 +19,7 @@
 #define ARGUMENTS_MAX 32
 #define OUTPUT_BYTES_MAX ((size_t) 1 << 30)
 #define GRACE_US (5 * HA_SECOND_US)
+#define WATCH_EVERY_US (5 * HA_SECOND_US)
 
 /* Its exit codes */
 #define NOT_ARCHIVED 1
@@ -62,27 +63,47 @@ explain(const HaTask *task, const char *command, const char *said, HaFault *faul
 		code == CRYPTO_ERROR || (code == FILE_READ_ERROR && ha_foreign_says(said, HA_FOREIGN_PGBACKREST_DAMAGED));
 }
 
-char *
-ha_pgbackrest_run(const HaRepository *repository, const char *const *arguments, HaUs limit_us, HaFault *fault)
+/* This function returns true if the task still runs. */
+static bool
+outlasts(HaTask *task, HaUs limit_us, HaPgbackrestWatcher watcher)
+{
+	HaUs until_us = ha_clock_now().mono_us + limit_us;
+
+	if (watcher.may_continue == NULL)
+		return ha_task_runs(task, limit_us);
+	while (ha_task_runs(task, WATCH_EVERY_US))
+	{
+		if (ha_process_interrupted() || ha_clock_now().mono_us >= until_us || !watcher.may_continue(watcher.self))
+			return true;
+	}
+	return false;
+}
+
+static char *
+run(const HaRepository *repository, const char *const *arguments, HaUs limit_us, HaPgbackrestWatcher watcher,
+	HaFault *fault)
 {
 	HaPath stanza = ha_path("--stanza=%s", repository->stanza.name);
 	HaPath repo = ha_path("--repo=%d", repository->stanza.repo);
 	HaPath config = ha_path("--config=%s", repository->stanza.config);
-	const char *argv[ARGUMENTS_MAX + 1] =
-		{"/usr/bin/env", "pgbackrest", stanza.text, repo.text, "--log-level-console=off", "--log-level-stderr=error",
-		 config.text};
-	int used = repository->stanza.config[0] != '\0' ? 7 : 6;
+	const char *argv[ARGUMENTS_MAX + 1] = {"/usr/bin/env", "pgbackrest", stanza.text, "--log-level-console=off",
+										   "--log-level-stderr=error"};
+	int used = 5;
 	int output = memfd_create("pgbackrest", MFD_CLOEXEC);
 	int errors;
 	char *text;
 	char *said;
 	HaTask task;
 
+	if (repository->stanza.repo != 0)
+		argv[used++] = repo.text;
+	if (repository->stanza.config[0] != '\0')
+		argv[used++] = config.text;
 	for (int i = 0; arguments[i] != NULL && used < ARGUMENTS_MAX; i++)
 		argv[used++] = arguments[i];
 	ha_task_begin(&task, NULL, &(HaProcessJob){.argv = argv, .keep_environment = true}, output);
 	errors = task.child.pid != 0 ? fcntl(task.output, F_DUPFD_CLOEXEC, 0) : -1;
-	task.end.timed_out = ha_task_runs(&task, limit_us);
+	task.end.timed_out = outlasts(&task, limit_us, watcher);
 	ha_task_stop(&task, SIGTERM, GRACE_US);
 	text = take_output(output);
 	said = take_output(errors);
@@ -95,6 +116,23 @@ ha_pgbackrest_run(const HaRepository *repository, const char *const *arguments, 
 	}
 	free(said);
 	return text;
+}
+
+char *
+ha_pgbackrest_run(const HaRepository *repository, const char *const *arguments, HaUs limit_us, HaFault *fault)
+{
+	return run(repository, arguments, limit_us, (HaPgbackrestWatcher){0}, fault);
+}
+
+bool
+ha_pgbackrest_run_watched(const HaRepository *repository, const char *const *arguments, HaPgbackrestWatcher watcher,
+						  HaFault *fault)
+{
+	char *output = run(repository, arguments, HA_PGBACKREST_COPY_US, watcher, fault);
+	bool ok = output != NULL;
+
+	free(output);
+	return ok;
 }
 
 bool

@@ -15,6 +15,9 @@
 #define INFO_US (300 * HA_SECOND_US)
 #define LIST_US (1800 * HA_SECOND_US)
 #define QUICKLY "--io-timeout=10" /* it tries each file for so long before it names a network error */
+#define NUMBERS_US (60 * HA_SECOND_US)
+#define AT_ONCE "--io-timeout=1" /* the number of an unreachable repository is printed, too */
+#define OTHER_REPOSITORY_HINT "if the stanza has another repository, you can specify it with --pgbackrest-repo"
 #define LABEL_CHARACTERS "0123456789-_FDI"
 
 /* Codes of a stanza's status */
@@ -26,8 +29,9 @@
 static json_t *
 run_info(const HaRepository *repository, const char *option, HaFault *fault)
 {
-	char *text = ha_pgbackrest_run(repository, (const char *const[]){"info", "--output=json", QUICKLY, option, NULL},
-								   INFO_US, fault);
+	bool of_all = repository->stanza.repo == 0;
+	const char *const arguments[] = {"info", "--output=json", of_all ? AT_ONCE : QUICKLY, option, NULL};
+	char *text = ha_pgbackrest_run(repository, arguments, of_all ? NUMBERS_US : INFO_US, fault);
 	json_t *all;
 	json_t *info;
 
@@ -44,6 +48,21 @@ run_info(const HaRepository *repository, const char *option, HaFault *fault)
 	return info;
 }
 
+/* After stanza-upgrade, "db" has an entry for each earlier cluster, too. This function returns NULL for no match. */
+static const json_t *
+find_database(const json_t *info, const char *key, json_int_t value)
+{
+	const json_t *database;
+	size_t i;
+
+	json_array_foreach(json_object_get(info, "db"), i, database)
+	{
+		if (json_integer_value(json_object_get(database, key)) == value)
+			return database;
+	}
+	return NULL;
+}
+
 static bool
 check_info(const HaRepository *repository, const json_t *info, HaFault *fault)
 {
@@ -54,10 +73,17 @@ check_info(const HaRepository *repository, const json_t *info, HaFault *fault)
 
 	ha_pgbackrest_error(ha_json_text(json_object_get(repo, "status"), "message"), cause, sizeof(cause));
 	if (status == STATUS_NO_PATH || status == STATUS_NO_DATA)
-		return ha_fault(fault, "check the stanza name and the repository path, or run pgbackrest stanza-create",
+		return ha_fault(fault,
+						"check the stanza name and the repository path, or run pgbackrest "
+						"stanza-create; " OTHER_REPOSITORY_HINT,
 						"pgBackRest's repository has no stanza \"%s\"", repository->stanza.name);
 	if (system_id == 0 || status == STATUS_OTHER)
-		return ha_fault(fault, NULL, "pgBackRest could not read the stanza \"%s\": %s", repository->stanza.name, cause);
+		return ha_fault(fault, OTHER_REPOSITORY_HINT, "pgBackRest could not read the stanza \"%s\": %s",
+						repository->stanza.name, cause);
+	if (repository->system_id != system_id && find_database(info, "system-id", (json_int_t) repository->system_id))
+		return ha_fault(fault, "specify a new directory with --dir, and the stanza with --stanza",
+						"the stanza \"%s\" was upgraded to another cluster after this directory was set up",
+						repository->stanza.name);
 	return repository->system_id == 0 || repository->system_id == system_id ||
 		ha_fault(fault, "use a separate stanza for each cluster; after pg_upgrade, run pgbackrest stanza-upgrade",
 				 "the stanza \"%s\" belongs to another cluster: its system identifier is %llu, not %llu",
@@ -75,6 +101,53 @@ ha_pgbackrest_info(const HaRepository *repository, HaFault *fault)
 	return NULL;
 }
 
+json_t *
+ha_pgbackrest_repository_numbers(const HaRepository *repository, HaFault *fault)
+{
+	HaRepository all = *repository;
+	const json_t *repo;
+	json_t *numbers;
+	json_t *info;
+	size_t i;
+
+	all.stanza.repo = 0;
+	info = run_info(&all, NULL, fault);
+	numbers = info != NULL ? json_array() : NULL;
+	json_array_foreach(json_object_get(info, "repo"), i, repo)
+	{
+		json_array_append(numbers, json_object_get(repo, "key"));
+	}
+	json_decref(info);
+	return numbers;
+}
+
+bool
+ha_pgbackrest_is_before_upgrade(const json_t *info, const json_t *entry)
+{
+	return ha_json_inner_number(entry, "database", "id") !=
+		json_integer_value(json_object_get(ha_json_last(info, "db"), "id"));
+}
+
+/* Each entry gets the "version" of PostgreSQL that can start it. */
+static json_t *
+list_backups_before_upgrade(const json_t *info)
+{
+	json_t *backups = json_array();
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach(json_object_get(info, "backup"), i, entry)
+	{
+		const json_t *database = find_database(info, "id", ha_json_inner_number(entry, "database", "id"));
+
+		if (!ha_pgbackrest_is_before_upgrade(info, entry))
+			continue;
+		ha_json_set_text(entry, "version", ha_json_text(database, "version"));
+		json_array_append(backups, entry);
+	}
+	return backups;
+}
+
 /* Those since the last stanza-upgrade. Only a question for one backup names its damaged files. */
 static json_t *
 list_backups(const HaRepository *repository, const json_t *info)
@@ -88,9 +161,7 @@ list_backups(const HaRepository *repository, const json_t *info)
 		const char *label = ha_json_text(entry, "label");
 		json_t *detail;
 
-		if (ha_json_inner_number(entry, "database", "id") !=
-				json_integer_value(json_object_get(ha_json_last(info, "db"), "id")) ||
-			label[strspn(label, LABEL_CHARACTERS)] != '\0')
+		if (ha_pgbackrest_is_before_upgrade(info, entry) || label[strspn(label, LABEL_CHARACTERS)] != '\0')
 			continue;
 		detail = json_is_true(json_object_get(entry, "error")) && entry == ha_json_last(info, "backup") ?
 			run_info(repository, ha_path("--set=%s", label).text, &(HaFault){0}) :
@@ -160,6 +231,7 @@ ha_pgbackrest_list(const HaRepository *repository, HaFault *fault)
 	if (listing != NULL)
 	{
 		json_object_set_new(listing, "backups", list_backups(repository, info));
+		json_object_set_new(listing, "before_upgrade", list_backups_before_upgrade(info));
 		if (received != NULL)
 			json_object_set_new(listing, "received", json_string(received));
 	}

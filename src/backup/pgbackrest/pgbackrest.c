@@ -50,23 +50,12 @@ ha_pgbackrest_refresh(const HaRepository *repository, HaFault *fault)
 }
 
 bool
-ha_pgbackrest_back_up(const HaRepository *repository, HaBackup *backup, HaFault *fault)
+ha_pgbackrest_read_newest(const HaRepository *repository, HaBackup *backup, HaFault *fault)
 {
-	const char *arguments[] = {"backup", backup->incremental ? "--type=incr" : "--type=full", NULL, NULL};
-	bool ok;
 	const json_t *backups;
 	json_t *listing;
 
-	ha_repository_say(repository, "running pgbackrest backup %s", arguments[1]);
-	ok = ha_pgbackrest_succeeds(repository, arguments, HA_PGBACKREST_COPY_US, fault);
-	if (!ok && ha_foreign_says(fault->text, HA_FOREIGN_PGBACKREST_NO_STANDBY))
-	{
-		ha_repository_say(repository, "pgBackRest could not reach a standby; backing up from the leader");
-		*fault = (HaFault){.text = ""};
-		arguments[2] = "--no-backup-standby";
-		ok = ha_pgbackrest_succeeds(repository, arguments, HA_PGBACKREST_COPY_US, fault);
-	}
-	if (!ok || !ha_pgbackrest_refresh(repository, fault) || (listing = ha_pgbackrest_list(repository, fault)) == NULL)
+	if (!ha_pgbackrest_refresh(repository, fault) || (listing = ha_pgbackrest_list(repository, fault)) == NULL)
 		return false;
 	backups = json_object_get(listing, "backups");
 	ha_pgbackrest_read_backup(json_array_get(backups, json_array_size(backups) - 1), backup);

@@ -10,8 +10,8 @@
 
 #include "backup/catalog.h"
 
-/* Of the kind that `backup` says, which gets its label and size. */
-extern bool ha_pgbackrest_back_up(const HaRepository *repository, HaBackup *backup, HaFault *fault);
+/* This function lists the stanza again, and gives `backup` the label and size of the newest backup. */
+extern bool ha_pgbackrest_read_newest(const HaRepository *repository, HaBackup *backup, HaFault *fault);
 
 /* Reads all backups and WAL. A lasting fault: something is damaged. */
 extern bool ha_pgbackrest_verify(const HaCatalog *catalog, HaFault *fault);
