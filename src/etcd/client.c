@@ -9,6 +9,7 @@
 
 #include "common/clock.h"
 #include "common/path.h"
+#include "common/pure/foreign_message.h"
 #include "common/secret.h"
 
 #define TIMEOUT_MS 3000
@@ -22,6 +23,7 @@
 #define INVALID_ARGUMENT 3
 #define PERMISSION_DENIED 7
 #define RESOURCE_EXHAUSTED 8
+#define UNAVAILABLE 14
 #define UNAUTHENTICATED 16
 
 typedef struct Answer
@@ -126,6 +128,27 @@ perform(HaEtcd *etcd, const char *path, long timeout_ms, HaFault *fault)
 	return answer;
 }
 
+/* The gateway is a client of its own etcd, and shows the server's certificate when etcd asks clients for one. */
+static void
+explain_refusal(const HaEtcd *etcd, int code, const char *message, HaFault *fault)
+{
+	const char *hint = NULL;
+
+	if (code == UNAVAILABLE && !ha_foreign_says(message, HA_FOREIGN_ETCD_SERVER))
+	{
+		if (etcd->options.value[HA_ETCD_CERT_FILE] != NULL)
+			hint = "the gateway uses etcd's server certificate as a client certificate; check that it allows "
+				   "clientAuth, and that etcd's --trusted-ca-file includes its issuer";
+		ha_fault(fault, hint, "the gateway could not connect to its etcd server: %.160s", message);
+		return;
+	}
+	if (code == RESOURCE_EXHAUSTED && ha_foreign_says(message, HA_FOREIGN_ETCD_NO_SPACE))
+		hint = "compact and defragment etcd, then run etcdctl alarm disarm";
+	else if (code == RESOURCE_EXHAUSTED && ha_foreign_says(message, HA_FOREIGN_ETCD_OVERLOADED))
+		hint = "etcd is overloaded; check its disks and its other clients, then try again";
+	ha_fault(fault, hint, "%.160s", message);
+}
+
 /* *code is gRPC's if etcd has refused the request, else 0. */
 static json_t *
 post(HaEtcd *etcd, const char *path, const char *body, long timeout_ms, int *code, HaFault *fault)
@@ -147,7 +170,7 @@ post(HaEtcd *etcd, const char *path, const char *body, long timeout_ms, int *cod
 	if (answer.status != 0 && (answer.status != 200 || !json_is_object(json_object_get(json, "header"))))
 	{
 		if (json_unpack(json, "{s:i,s:s}", "code", code, "message", &message) == 0)
-			ha_fault(fault, NULL, "%.160s", message);
+			explain_refusal(etcd, *code, message, fault);
 		else
 			ha_fault(fault, "use a client URL of etcd 3.4 or later, with enable-grpc-gateway: true",
 					 "the response is not from etcd's v3 gateway: HTTP %ld %.*s", answer.status,
@@ -253,8 +276,7 @@ ha_etcd_call(HaEtcd *etcd, const char *path, json_t *request, HaFault *fault)
 					 code == PERMISSION_DENIED ?
 						 "grant the etcd user's role access to the prefix, or specify another prefix with "
 						 "--etcd-prefix" :
-						 code == RESOURCE_EXHAUSTED ? "compact and defragment etcd, then run etcdctl alarm disarm" :
-													  why.hint,
+						 why.hint,
 					 "%s: %s", etcd->endpoints.url[etcd->current], why.text);
 	}
 	if (answer == NULL)

@@ -69,6 +69,11 @@ typedef enum HaForeignMessage
 	HA_FOREIGN_PGBACKREST_DAMAGED,
 	HA_FOREIGN_PGBACKREST_NO_STANDBY,
 
+	/* etcd, where one gRPC code has several causes */
+	HA_FOREIGN_ETCD_SERVER, /* Errors of the gateway itself lack this prefix. */
+	HA_FOREIGN_ETCD_NO_SPACE,
+	HA_FOREIGN_ETCD_OVERLOADED,
+
 	/* Chat services, where one error code has several causes */
 	HA_FOREIGN_ROBOT_SIGNATURE,
 	HA_FOREIGN_ROBOT_KEYWORD,

@@ -304,6 +304,7 @@ const HaTranslation ha_translations_common[] = {
 	{"the response is larger than 32 MB", "响应超过 32 MB"},
 	{"etcd closed the connection: the endpoint may require https", "etcd 关闭了连接：该端点可能要求使用 https"},
 	{"the response is not from etcd's v3 gateway: HTTP %ld %.*s", "响应并非来自 etcd 的 v3 网关：HTTP %1 %2"},
+	{"the gateway could not connect to its etcd server: %.160s", "网关无法连接其所属的 etcd 服务：%1"},
 	{"%s: the response does not match the request", "%1：响应与请求不匹配"},
 	{NULL, NULL},
 };
