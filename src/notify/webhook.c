@@ -132,7 +132,15 @@ say_failure(const HaWebhook *hook, CURLcode code, HaWebhookAnswer *answer)
 	const char *said = hook->error[0] != '\0' ? hook->error : curl_easy_strerror(code);
 	const char *host = strstr(hook->url, "://");
 	const char *path = host != NULL ? strchr(host + 3, '/') : NULL;
+	long proxy_status = 0;
 
+	/* The error code of a refused CONNECT depends on libcurl's version. */
+	curl_easy_getinfo(hook->easy, CURLINFO_HTTP_CONNECTCODE, &proxy_status);
+	if (proxy_status >= 300)
+	{
+		snprintf(answer->error, sizeof(answer->error), "the proxy refuses the connection (HTTP %ld)", proxy_status);
+		return;
+	}
 	if (hook->refused)
 		said = "the receiver's address is not public, and the channel's file does not have local = on";
 	else if (code == CURLE_ABORTED_BY_CALLBACK)
@@ -141,7 +149,10 @@ say_failure(const HaWebhook *hook, CURLcode code, HaWebhookAnswer *answer)
 		said = "could not connect to the proxy"; /* libcurl may quote it, with its password */
 	else if (path != NULL && path[1] != '\0' && strstr(said, path + 1) != NULL)
 		said = curl_easy_strerror(code);
-	snprintf(answer->error, sizeof(answer->error), "%s", said);
+	if (hook->proxy_lacks_port && proxy_status == 0 && code != CURLE_COULDNT_RESOLVE_PROXY)
+		snprintf(answer->error, sizeof(answer->error), "%.200s; \"proxy\" has no port, so port 1080 was used", said);
+	else
+		snprintf(answer->error, sizeof(answer->error), "%s", said);
 }
 
 static void

@@ -35,6 +35,7 @@ struct HaWebhook
 	char second_password[256];
 
 	bool proxied;
+	bool proxy_lacks_port; /* libcurl then uses 1080. */
 	bool local;
 	bool refused;			/* the address was not public */
 	bool overflow;			/* the answer was longer than the limit */

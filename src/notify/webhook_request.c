@@ -164,6 +164,18 @@ is_given(const char *text)
 	return text != NULL && text[0] != '\0';
 }
 
+/* The colon of a login is followed by an @, and the colons of an IPv6 address by a bracket. */
+static bool
+has_port(const char *url)
+{
+	const char *last = NULL;
+
+	for (const char *c = url; *c != '\0'; c++)
+		if (strchr(":@]", *c) != NULL)
+			last = c;
+	return last != NULL && last[0] == ':' && last[1] >= '0' && last[1] <= '9';
+}
+
 /* What libcurl may do at all. NULL, or the name of the option that it does not know. */
 static const char *
 set_limits(HaWebhook *hook, const HaWebhookRequest *request)
@@ -192,6 +204,7 @@ set_limits(HaWebhook *hook, const HaWebhookRequest *request)
 	SET(MAXFILESIZE, (long) HA_WEBHOOK_ANSWER_MAX);
 	SET(FORBID_REUSE, 1L); /* requests are rare: keep no idle connection */
 	hook->proxied = is_given(request->proxy);
+	hook->proxy_lacks_port = hook->proxied && !has_port(request->proxy);
 	SET(PROXY, hook->proxied ? request->proxy : ""); /* neither of the two from the environment */
 	SET(NOPROXY, "");
 	SET(HTTPPROXYTUNNEL, (long) (hook->proxied && request->mail != NULL));

@@ -10,6 +10,8 @@ const HaTranslation ha_translations_notify[] = {
 	{"no answer: %s", "没有应答：%1"},
 	{"the request timed out", "请求超时"},
 	{"could not connect to the proxy", "无法连接代理服务器"},
+	{"the proxy refuses the connection (HTTP %ld)", "代理服务器拒绝了连接（HTTP %1）"},
+	{"%.200s; \"proxy\" has no port, so port 1080 was used", "%1；\"proxy\" 未指定端口，因此使用了端口 1080"},
 	{"the receiver's address is not public, and the channel's file does not have local = on",
 	 "接收方不是公网地址，而通道文件中没有设置 local = on"},
 	{"the receiver's rate limit is reached (HTTP 429)", "已达到接收方的频率限制（HTTP 429）"},

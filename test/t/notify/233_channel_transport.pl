@@ -2,6 +2,7 @@
 use strict;
 use warnings;
 use HaAlerts;
+use IO::Socket::INET;
 use MIME::Base64 qw(encode_base64);
 use Test::More;
 
@@ -28,11 +29,26 @@ subtest 'logins and proxies' => sub {
 	is(newest('webhook')->{headers}{authorization}, 'Basic ' . encode_base64(q{db:'a' #b}, ''), 'with the password');
 	like(channel(@add), qr/^1 .*not public/, 'the receiver is out of direct reach');
 	$receiver->control({ set => 'proxy', secret => 'me:pass' });
-	like(channel(@add, "proxy=http://$proxy"), qr/^1 .*407/, 'the proxy wants a login');
+	like(channel(@add, "proxy=http://$proxy"), qr/^1 .*proxy refuses .*HTTP 407/, 'the proxy wants a login');
+	$story->channel('mail', [ 'mail', 'to = a@example.com', 'severity = none', "proxy = http://$proxy" ]);
+	like(channel(qw(test mail)), qr/^1 .*proxy refuses .*HTTP 407/, 'also for mail');
 	like(channel(@add, secret(proxy => "http://me:pass\@$proxy"), secret(token => 'abc.def')), qr/^0 /, 'and gets it');
 	is(newest('webhook')->{headers}{authorization}, 'Bearer abc.def', 'Bearer');
 	$story->channel('mail', [ 'mail', 'to = a@example.com', 'severity = none', "proxy = http://me:pass\@$proxy" ]);
 	like(channel(qw(test mail)), qr/^0 /, 'mail passes the proxy too');
+};
+
+subtest 'a proxy without a port' => sub {
+	my $host = join '.', 127, 1, $$ >> 8 & 255, $$ & 255;
+	my @add = (qw(add port type=webhook), secret(url => $receiver->url('webhook', 'hook', 1)));
+
+	# These sockets do not listen, so their ports refuse connections.
+	my @closed = map { IO::Socket::INET->new(LocalAddr => $host, LocalPort => $_, Proto => 'tcp') } 1080, 0;
+	plan skip_all => 'port 1080 is in use' if grep({ defined } @closed) < 2;
+	like(channel(@add, secret(proxy => "http://me:pass\@$host/")), qr/^1 .*connect to the proxy.*port 1080/,
+		'the error names the default');
+	like(channel(@add, "proxy=http://$host:" . $closed[1]->sockport), qr/^1 (?!.*1080).*connect to the proxy/,
+		'but not for a proxy with a port');
 };
 
 subtest 'mentions and unknown codes' => sub {
