@@ -161,6 +161,27 @@ read_given(HaJoin *join, HaExit *code)
 
 /* ---- The commands ---- */
 
+static bool
+start(HaJoin *join, bool votes, HaFault *fault)
+{
+	if (!ha_launch_member(&join->local, join->running.log, given.service, fault))
+		return false;
+	if (ha_join_waits_for_delay(join))
+		ha_command_say("\"%s\" has joined as a delayed standby; it will replicate from the leader%s once it has "
+					   "replayed the WAL that it already has",
+					   join->member.name, votes ? " and get a vote" : "");
+	else if (ha_launch_await(&join->local, &join->contact, join->member.id, false, START_US, fault))
+		ha_command_say("\"%s\" is replicating from the leader%s", join->member.name,
+					   votes ? " and has a vote" : ", without a vote");
+	else
+		return false;
+	ha_advertised_confirm(&join->contact, &join->member);
+	ha_join_drop_old_slot(join);
+	if (!given.service)
+		ha_server_tell_unmanaged(&join->local);
+	return true;
+}
+
 static int
 run(void)
 {
@@ -183,19 +204,8 @@ run(void)
 					   join.member.name, votes ? "and will vote once it has caught up" : "without a vote");
 		code = HA_EXIT_OK;
 	}
-	else if (!ha_launch_member(&join.local, join.running.log, given.service, &fault) ||
-			 !ha_launch_await(&join.local, &join.contact, join.member.id, false, START_US, &fault))
-		code = ha_command_fail(&command, &fault);
 	else
-	{
-		ha_command_say("\"%s\" is replicating from the leader%s", join.member.name,
-					   votes ? " and has a vote" : ", without a vote");
-		ha_advertised_confirm(&join.contact, &join.member);
-		ha_join_drop_old_slot(&join);
-		if (!given.service)
-			ha_server_tell_unmanaged(&join.local);
-		code = HA_EXIT_OK;
-	}
+		code = start(&join, votes, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
 	if (made && ha_config_manual(&join.leader.config))
 		ha_command_say("failover is manual, because only the leader votes");
 	else if (made && given.dead == NULL && join.leader.config.member_count == 2)

@@ -28,9 +28,14 @@
 #include "pgtools/login.h"
 #include "cli/setup/advertised.h"
 #include "peer/address.h"
+#include "common/clock.h"
+#include "pgtools/pure/ledger.h"
+#include "status/pure/members.h"
 
 #define CLUSTER_US (30 * 1000 * HA_US_PER_MS)
 #define SLOT_US (30 * 1000 * HA_US_PER_MS)
+#define DELAYED_US (60 * 1000 * HA_US_PER_MS)
+#define ASK_US (200 * HA_US_PER_MS)
 #define PRIORITY 100
 
 /* ---- Checks before anything changes ---- */
@@ -146,12 +151,30 @@ ha_newcomer_can_be_adopted(const HaLocal *local, const HaStatus *leader, const H
 	return ha_gap_check_foreign(local, control, leader, key, fault);
 }
 
+/* Patroni names a member's slot as pg_haops does, but without the prefix. */
+static bool
+is_named_after_member(const HaConfig *config, const char *slot)
+{
+	for (uint32_t i = 0; i < config->member_count; i++)
+	{
+		char own[HA_NAME_SIZE + 16];
+
+		ha_clone_slot_name(config->member[i].name, own);
+		if ((config->member[i].flags & HA_MEMBER_DATA) && strcmp(own, ha_path("pg_haops_%s", slot).text) == 0)
+			return true;
+	}
+	return false;
+}
+
 /*
  * Names the replication slots of an adopted standby, and marks them as its own, so that no copy of a slot of the leader
  * replaces one. Those that Patroni has copied, or that pg_haops had, are to be replaced.
+ *
+ * Patroni 4 also keeps a slot for each other node, which no member will use or advance again. PostgreSQL drops a slot
+ * by giving it the suffix .tmp, and removes such a directory when it starts.
  */
 static void
-keep_adopted_slots(const HaLocal *local)
+keep_adopted_slots(const HaLocal *local, const HaConfig *config)
 {
 	bool of_patroni = ha_files_exists(ha_path("%s/patroni.dynamic.json", local->data).text);
 	glob_t found;
@@ -164,6 +187,12 @@ keep_adopted_slots(const HaLocal *local)
 
 		if (strncmp(name, "pg_haops", strlen("pg_haops")) == 0)
 			continue;
+		if (of_patroni && is_named_after_member(config, name) &&
+			rename(found.gl_pathv[i], ha_path("%s.tmp", found.gl_pathv[i]).text) == 0)
+		{
+			ha_command_say("dropped replication slot %s, which Patroni kept on this server for that member", name);
+			continue;
+		}
 		ha_command_say("replication slot %s retains WAL on this server; if the slot is left over from a previous "
 					   "tool, drop it with pg_drop_replication_slot()",
 					   name);
@@ -290,6 +319,7 @@ prepare_adoption(HaJoin *join, HaFault *fault)
 	return ha_pgdata_setting(local->programs, local->config, "primary_slot_name", join->old_slot, fault) &&
 		ha_setup_begin(&join->before_adoption, local, fault) &&
 		ha_settings_gather(local, join->wishes.moves_command_line, false, ha_command_teller(), fault) &&
+		ha_pgdata_setting_number(local->programs, local->config, "recovery_min_apply_delay", &join->delay_ms, fault) &&
 		ha_settings_check_last_start(local, &join->wishes, given->start && !ha_server_keeps_command_line(), fault) &&
 		ha_settings_check_address(local, &join->wishes, ha_command_teller(), fault) &&
 		ha_settings_check(local, join->member.priority > 0, fault) &&
@@ -481,7 +511,7 @@ tell_kept(const HaJoin *join)
 {
 	char mode[HA_PGDATA_VALUE_SIZE];
 
-	keep_adopted_slots(&join->local);
+	keep_adopted_slots(&join->local, &join->leader.config);
 	if (join->leader_archives && ha_local_setting_if_known(&join->local, "archive_mode", mode, &(HaFault){0}) &&
 		strcmp(mode, "off") == 0)
 		ha_command_say("the leader archives WAL, but archive_mode is off on this server; configure archiving, or "
@@ -517,6 +547,22 @@ choose_sockets(HaJoin *join, HaFault *fault)
 						  ha_command_teller(), fault);
 }
 
+/* The cluster's settings travel in the WAL, but a delayed standby needs them at once: they say where etcd is. */
+static bool
+copy_cluster_settings(HaJoin *join, HaFault *fault)
+{
+	static const char sql[] =
+		"SELECT convert_from(coalesce(pg_read_binary_file($1, 0, 1000000, true), ''), 'SQL_ASCII')";
+	static char ledger[HA_LEDGER_SIZE];
+	const HaMember *leader = ha_config_member(&join->leader.config, join->leader.id);
+	HaPath path = ha_path("%s/" HA_LEDGER_FILE, join->local.data);
+
+	return ha_pgconn_value(ha_member_target(&join->contact.key, leader), HA_SQL(sql, HA_LEDGER_FILE), ledger,
+						   sizeof(ledger), fault) &&
+		(ha_files_write(path.text, ledger, strlen(ledger), 0600) ||
+		 ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno)));
+}
+
 static bool
 write_all(HaJoin *join, HaFault *fault)
 {
@@ -535,7 +581,8 @@ write_all(HaJoin *join, HaFault *fault)
 		ha_settings_write(&join->local, &join->control, &join->wishes, fault) &&
 		(join->given->adopt || drop_addresses(join, fault)) &&
 		(!join->given->adopt ||
-		 ha_settings_end_silence(&join->local, join->leader_archives, join->leader_subscribes, fault));
+		 ha_settings_end_silence(&join->local, join->leader_archives, join->leader_subscribes, fault)) &&
+		(join->delay_ms == 0 || copy_cluster_settings(join, fault));
 	ha_settings_tell_overridden(&join->local, &join->wishes, ha_command_teller());
 	if (ok && join->given->adopt)
 		tell_kept(join);
@@ -580,6 +627,27 @@ ha_join_make(HaJoin *join, HaFault *fault)
 	return false;
 }
 
+bool
+ha_join_waits_for_delay(HaJoin *join)
+{
+	static HaStatus leader;
+	HaUs until_us = ha_clock_now().mono_us + DELAYED_US;
+
+	while (join->delay_ms > 0 && ha_clock_now().mono_us < until_us && ha_process_pause(ASK_US))
+	{
+		HaMemberRow row;
+
+		if (!ha_contact_leader(&join->contact, &leader, NULL, HA_CONTACT_ONE_US, &(HaFault){0}))
+			continue;
+		row = ha_members_row(&leader, &join->member);
+		if (row.summary != NULL && row.summary->joined_term == leader.term && (row.votes || row.no_vote))
+			return false;
+		if (row.delayed && (row.summary->blocks & HA_BLOCK_NO_WAL))
+			return true;
+	}
+	return false;
+}
+
 void
 ha_join_drop_old_slot(HaJoin *join)
 {
@@ -592,8 +660,12 @@ ha_join_drop_old_slot(HaJoin *join)
 
 	if (join->old_slot[0] == '\0')
 		return;
-	if (!ha_pgconn_value(ha_member_target(&join->contact.key, leader), HA_SQL(sql, join->old_slot), dropped,
-						 sizeof(dropped), &fault))
+	if (join->delay_ms > 0)
+		ha_command_say("this standby's former replication slot %s on %s may retain WAL that it has not received yet; "
+					   "when the delay has passed, drop the slot with pg_drop_replication_slot()",
+					   join->old_slot, leader->name);
+	else if (!ha_pgconn_value(ha_member_target(&join->contact.key, leader), HA_SQL(sql, join->old_slot), dropped,
+							  sizeof(dropped), &fault))
 		ha_command_say("could not drop this standby's former replication slot %s, which still retains WAL on the "
 					   "leader: %s",
 					   join->old_slot, fault.text);

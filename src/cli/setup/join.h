@@ -56,6 +56,7 @@ typedef struct HaJoin
 	HaRunning running;
 	HaSetup before_adoption;
 	char old_slot[HA_PGDATA_VALUE_SIZE]; /* The adopted standby has used this slot on the leader. */
+	long delay_ms;						 /* This is the adopted standby's recovery_min_apply_delay. */
 	bool added;
 	char cluster[HA_NAME_SIZE]; /* its name */
 	bool leader_archives;
@@ -68,7 +69,16 @@ typedef struct HaJoin
 /* The server is not started. False with a fault. */
 extern bool ha_join_make(HaJoin *join, HaFault *fault);
 
-/* When the adopted standby follows by its new slot, this function drops the old one, which would only keep WAL. */
+/*
+ * A started standby receives WAL only after it has replayed its own, which may take as long as its delay. This function
+ * returns true when the leader sees it in that state. Otherwise the caller waits for it as for any other standby.
+ */
+extern bool ha_join_waits_for_delay(HaJoin *join);
+
+/*
+ * When the adopted standby follows by its new slot, this function drops the old one, which would only keep WAL. A
+ * delayed standby may still need that WAL, so its slot is only named.
+ */
 extern void ha_join_drop_old_slot(HaJoin *join);
 
 #endif
