@@ -190,6 +190,8 @@ ha_patroni_read(HaEtcd *etcd, const char *scope, HaPatroni *patroni, HaFault *fa
 							   0,
 						   .sync_strict = number(config, "synchronous_mode_strict", 0) != 0,
 						   .permanent_slots = json_object_size(json_object_get(config, "slots")) > 0};
+	patroni->standbys_restore = json_unpack(config, "{s:{s:{s:s}}}", "postgresql", "recovery_conf", "restore_command",
+											&(const char *){NULL}) == 0;
 	read_lost_options(config, "", patroni);
 	read_lost_options(json_object_get(config, "postgresql"), "postgresql.", patroni);
 	read_rules(json_object_get(json_object_get(config, "postgresql"), "pg_hba"), patroni->rules[HA_AUTH_HBA]);

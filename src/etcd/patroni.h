@@ -29,6 +29,7 @@ typedef struct HaPatroni
 	int sync; /* standbys that commits wait for */
 	bool sync_strict;
 	bool permanent_slots;
+	bool standbys_restore;	 /* Its configuration gives the standbys a restore_command. */
 	char lost_options[1024]; /* These options of its configuration have no counterpart. */
 	char rules[HA_AUTH_FILE_KINDS][HA_AUTH_RULES_SIZE];
 	char leader[HA_PATRONI_NAME_SIZE]; /* this key and those of the members expire when Patroni stops */

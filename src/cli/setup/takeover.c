@@ -84,9 +84,26 @@ share_rules(const HaLocal *local, HaAuthFileKind kind, const char *rules, char c
 	free(file);
 }
 
+/*
+ * Patroni writes restore_command on standbys only. The command in etcd is not carried over: it would run in a shell,
+ * and this node's patroni.yml may override it. A server that archives probably has one in that file.
+ */
+static bool
+lacks_restore_command(const HaPatroni *patroni, const HaLocal *local)
+{
+	char value[HA_PGDATA_VALUE_SIZE];
+	HaFault ignored;
+
+	if (!ha_pgdata_setting(local->programs, local->config, "restore_command", value, &ignored) || value[0] != '\0')
+		return false;
+	return patroni->standbys_restore ||
+		(ha_pgdata_setting(local->programs, local->config, "archive_mode", value, &ignored) &&
+		 strcmp(value, "off") != 0);
+}
+
 bool
-ha_takeover_check(const HaTakeover *takeover, const HaLocal *local, const HaControl *control,
-				  char changes[HA_LEDGER_SIZE], HaFault *fault)
+ha_takeover_check(HaTakeover *takeover, const HaLocal *local, const HaControl *control, char changes[HA_LEDGER_SIZE],
+				  HaFault *fault)
 {
 	if (control->system_id != takeover->patroni.system_id)
 		return ha_fault(fault, "check the scope and --data",
@@ -94,6 +111,7 @@ ha_takeover_check(const HaTakeover *takeover, const HaLocal *local, const HaCont
 						takeover->scope, takeover->patroni.system_id, control->system_id);
 	for (HaAuthFileKind kind = 0; kind < HA_AUTH_FILE_KINDS; kind++)
 		share_rules(local, kind, takeover->patroni.rules[kind], changes);
+	takeover->lacks_restore_command = lacks_restore_command(&takeover->patroni, local);
 	return true;
 }
 
@@ -191,6 +209,9 @@ ha_takeover_tell_standbys(const HaTakeover *takeover, const HaLocal *local, cons
 			 "run pg_haops join on each standby, with --priority 0 for nofailover, and set the other tags with\n"
 			 "pg_haops tag and pg_haops.web_tags.");
 	puts("Then remove Patroni from every node: if Patroni starts again, it removes pg_haops from postgresql.conf.");
+	if (takeover->lacks_restore_command)
+		puts("This server has no restore_command, because Patroni sets it on standbys only. If the standbys have one,\n"
+			 "copy that line to postgresql.conf on this server once Patroni has stopped, and reload.");
 	if (patroni->sync > 0 && patroni->sync_strict)
 		printf("To carry over synchronous_mode_strict:\n"
 			   "  pg_haops sync %d --at-least 1\n",

@@ -19,6 +19,8 @@ typedef struct HaTakeover
 	HaPath address;
 	HaPath peer;
 	const HaPatroniMember *primary; /* This is NULL then. */
+
+	bool lacks_restore_command; /* ha_takeover_check() finds this out. */
 } HaTakeover;
 
 /* A scope or a member of Patroni as a valid name. */
@@ -27,7 +29,7 @@ extern HaPath ha_takeover_name(const char *theirs);
 extern bool ha_takeover_read(HaTakeover *takeover, HaFault *fault);
 
 /* Is it the cluster of this data directory? Adds Patroni's authentication rules to the cluster's first settings. */
-extern bool ha_takeover_check(const HaTakeover *takeover, const HaLocal *local, const HaControl *control,
+extern bool ha_takeover_check(HaTakeover *takeover, const HaLocal *local, const HaControl *control,
 							  char changes[HA_LEDGER_SIZE], HaFault *fault);
 
 /* Waits until no Patroni runs, for as long as its keys take to expire. */
