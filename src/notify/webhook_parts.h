@@ -37,8 +37,8 @@ struct HaWebhook
 	bool proxied;
 	bool proxy_lacks_port; /* libcurl then uses 1080. */
 	bool local;
-	bool refused;			/* the address was not public */
-	bool overflow;			/* the answer was longer than the limit */
+	bool refused;  /* the address was not public */
+	bool overflow; /* the answer was longer than the limit */
 	size_t answer_bytes;
 	char url[HA_WEBHOOK_URL_MAX + 1];
 	char error[CURL_ERROR_SIZE];

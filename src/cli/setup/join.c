@@ -640,7 +640,9 @@ ha_join_waits_for_delay(HaJoin *join)
 		if (!ha_contact_leader(&join->contact, &leader, NULL, HA_CONTACT_ONE_US, &(HaFault){0}))
 			continue;
 		row = ha_members_row(&leader, &join->member);
-		if (row.summary != NULL && row.summary->joined_term == leader.term && (row.votes || row.no_vote))
+		if (row.summary == NULL)
+			continue;
+		if (row.summary->joined_term == leader.term && (row.votes || row.no_vote))
 			return false;
 		if (row.delayed && (row.summary->blocks & HA_BLOCK_NO_WAL))
 			return true;

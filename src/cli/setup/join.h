@@ -61,8 +61,8 @@ typedef struct HaJoin
 	char cluster[HA_NAME_SIZE]; /* its name */
 	bool leader_archives;
 	bool leader_subscribes;
-	HaClone copy;				/* the one that was made */
-	bool existed;				/* the directory, empty, before it */
+	HaClone copy; /* the one that was made */
+	bool existed; /* the directory, empty, before it */
 	bool copied;
 } HaJoin;
 

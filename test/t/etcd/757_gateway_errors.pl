@@ -57,11 +57,7 @@ certify('server', 'serverAuth');
 $etcd->spawn($_) for 0 .. 2;
 
 # While etcd starts, it does not answer at all.
-my ($said, $end) = ('', time + 60);
-while ($said !~ /gateway/ && time < $end)
-{
-	Time::HiRes::sleep(0.5);
-	$said = clusters(@options);
-}
+my $said;
+ok(eval { HaOps->until_true(sub { ($said = clusters(@options)) =~ /gateway/ }, 'it answers') }, 'the gateway answers');
 like($said, qr/^1 .*gateway could not connect.*clientAuth/s, 'and one that does not');
 done_testing();
