@@ -25,7 +25,7 @@ typedef struct Export
 	const char *database;
 	uint32_t table_oid;
 	bool truncated;
-	char *attachment; /* These words are in the statement that attaches the table to its parent. */
+	const char *attachment; /* These words are in the statement that attaches the table to its parent. */
 } Export;
 
 /* Every script begins with this. Its output is in the database's encoding. */
@@ -162,7 +162,10 @@ run(const Export *export, const char *settings, const char *script, char **answe
 	if (asprintf(&text, "\\set id %" PRIu32 "\n\\set truncated %s\n\\set lsn " HA_LSN_FORMAT "\n%s%s%s",
 				 export->table_oid, export->truncated ? "true" : "false",
 				 HA_LSN_ARGS(export->restore->plan->expected_lsn), variables, settings, script) < 0)
-		return ha_fault(fault, NULL, "out of memory");
+	{
+		ha_fault(fault, NULL, "out of memory");
+		return false;
+	}
 	question.script = text;
 	fflush(stdout);
 	ok = answer != NULL ? (*answer = ha_restore_ask(export->restore, &question, fault)) != NULL :
@@ -258,20 +261,22 @@ static bool
 print_definition(Export *export, HaFault *fault)
 {
 	char *tables = NULL;
+	char *attachment = NULL;
 	char *before = NULL;
 	char *after = NULL;
 	bool ok = run(export, "", patterns, &tables, fault) &&
-		run(export, "", "SELECT format(' ATTACH PARTITION %s ', :'id'::oid::regclass)", &export->attachment, fault) &&
+		run(export, "", "SELECT format(' ATTACH PARTITION %s ', :'id'::oid::regclass)", &attachment, fault) &&
 		(before = dump_section(export, "--section=pre-data", tables, fault)) != NULL &&
 		(after = dump_section(export, "--section=post-data", tables, fault)) != NULL;
 
 	if (ok)
 	{
+		export->attachment = attachment;
 		print_section(export, "definition", before);
 		print_section(export, "constraints", after);
 	}
 	free(tables);
-	free(export->attachment);
+	free(attachment);
 	free(before);
 	free(after);
 	return ok && run(export, "", additions, NULL, fault);

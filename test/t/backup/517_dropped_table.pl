@@ -26,7 +26,8 @@ sub psql
 
 sub in_shop
 {
-	my ($status, $out) = psql($_[0], qw(-v ON_ERROR_STOP=1 -d), $shop);
+	my ($input) = @_;
+	my ($status, $out) = psql($input, qw(-v ON_ERROR_STOP=1 -d), $shop);
 
 	die $out if $status != 0;
 	return $out;
@@ -50,7 +51,11 @@ sub refused
 	return $said;
 }
 
-sub dump_of { return $cluster->run_ok('pg_dump', '-d', $shop, @_) =~ s/^\\(un)?restrict .*//mgr }
+sub dump_of
+{
+	my @options = @_;
+	return $cluster->run_ok('pg_dump', '-d', $shop, @options) =~ s/^\\(un)?restrict .*//mgr;
+}
 
 $backup->sql(qq{CREATE DATABASE "$shop" TEMPLATE template0 ENCODING 'EUC_CN' LOCALE 'C'});
 in_shop(<<"SQL" . <<'SQL');
