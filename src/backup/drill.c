@@ -144,7 +144,7 @@ aside_changed_ns(const HaRepository *repository)
 }
 
 static bool
-try_target(const HaDrill *drill, const HaCatalog *catalog, json_t *note, HaFault *fault)
+try_target(const HaDrill *drill, HaCatalog *catalog, json_t *note, HaFault *fault)
 {
 	bool given = drill->target != NULL && strcmp(drill->target, "random") != 0;
 	HaWords chosen = given ? (HaWords){""} : choose_target(drill, catalog);
@@ -157,6 +157,7 @@ try_target(const HaDrill *drill, const HaCatalog *catalog, json_t *note, HaFault
 		return false;
 	ha_json_set_text(note, "target", target.text);
 	canary_us = ha_drill_noted_canary(catalog, target.kind == HA_TARGET_LATEST ? INT64_MAX : target.wall_us);
+	catalog->wal.archive.quiet = drill->target == NULL; /* Nobody watches a scheduled drill. */
 	ok = ha_plan_make(&plan, catalog, &target, fault);
 	ha_json_set_text(note, "backup", plan.backup != NULL ? plan.backup->id : "");
 	ok = ok && restore_and_ask(drill, &plan, &target, canary_us, note, fault);

@@ -112,6 +112,10 @@ walk_from(Walk *walk, const HaBackup *backup, HaFault *fault)
 	scan = ha_plan_scan(plan);
 	scan.visit = take_record;
 	scan.self = walk;
+	scan.until_lsn = walk->target.kind == HA_TARGET_LSN ? walk->target.lsn :
+		walk->target.kind == HA_TARGET_NAME				? walk->until :
+														  UINT64_MAX;
+	scan.until_us = walk->target.kind == HA_TARGET_TIME ? walk->target.wall_us : 0;
 	if (ha_repository_has_stanza(catalog->repository) ||
 		ha_wal_folder_list(&plan->own, catalog->repository, ha_path("base/%s/pg_wal", backup->id).text, fault))
 		end = ha_scan_run(&scan, backup->start_lsn, fault);
@@ -167,7 +171,11 @@ is_unambiguous(const HaPlan *plan, const HaTarget *target, HaFault *fault)
 	Ahead ahead = {.target_us = target->wall_us,
 				   .from = plan->expected_lsn,
 				   .until = ha_plan_horizon(catalog, plan->expected_lsn, target->wall_us)};
-	HaScan scan = {.wal = &catalog->wal, .visit = look_ahead, .self = &ahead};
+	HaScan scan = {.wal = &catalog->wal,
+				   .visit = look_ahead,
+				   .self = &ahead,
+				   .until_lsn = ahead.until,
+				   .until_us = target->wall_us};
 	HaFault ignored;
 
 	ha_scan_run(&scan, ahead.from - ahead.from % catalog->repository->segment_bytes, &ignored);

@@ -13,6 +13,7 @@
 #include "member/local.h"
 #include "backup/restore.h"
 #include "backup/verify.h"
+#include "backup/pgbackrest/readahead.h"
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/moment.h"
@@ -66,21 +67,16 @@ begin_copy(const HaRestore *restore, HaTask *task)
 static void
 attend_copy(const HaRestore *restore, HaTask *copy, uint64_t space_before)
 {
-	uint64_t total = ha_plan_bytes(restore->plan);
 	HaTask flush = {.child.began_us = copy->child.began_us};
 	HaUs told_us = copy->child.began_us;
 
 	while (!restore->quiet && ha_task_runs(copy, TURN_US) && !ha_process_interrupted())
 	{
-		uint64_t space = ha_files_space(restore->data.text);
-		uint64_t done = space < space_before ? space_before - space : 0;
-
 		ha_task_flush(&flush, restore->data.text);
 		if (ha_clock_now().mono_us - told_us < TELL_EVERY_US)
 			continue;
 		told_us = ha_clock_now().mono_us;
-		ha_repository_say(restore->plan->catalog->repository, "copying: about %s of %s",
-						  ha_moment_size(done < total ? done : total).text, ha_moment_size(total).text);
+		ha_restore_tell_copy(restore, space_before);
 	}
 	ha_task_stop(&flush, SIGKILL, 0);
 }
@@ -166,19 +162,27 @@ lay_out_wal(const HaRestore *restore, const char *work, HaFault *fault)
 	HaLsn first = scan.own != NULL ? scan.own_end : plan->backup->start_lsn;
 	uint8_t *bytes = malloc(size);
 	bool ok = bytes != NULL || ha_fault(fault, NULL, "out of memory");
+	HaReadahead ahead;
 
+	ha_readahead_begin(&ahead, &wal->archive, first, plan->expected_lsn, 0);
 	for (HaLsn start = first - first % size; ok && start < plan->expected_lsn; start += size)
 	{
 		HaLsn last = start + size - 1;
 		HaWalFile file = {start, ha_windows_tli_at(wal->line, last < plan->last_lsn ? last : plan->last_lsn), false, 0};
 		char name[HA_WAL_FILE_NAME_SIZE];
+		HaPath local = {""};
 		HaPath to;
 
+		ha_readahead_advance(&ahead, start);
 		ha_windows_file_name(file, size, name);
 		to = ha_path("%s/%s", work, name);
 		file.tli = ha_windows_tli_at(wal->line, last);
-		if (scan.own != NULL && !plan->own_only && ha_windows_is_whole(&wal->files, wal->line, start))
-			ok = symlink(ha_wal_folder_path(wal, file).text, to.text) == 0 || cant_write(to.text, fault);
+		if (scan.own == NULL)
+			local = ha_archive_kept_path(&wal->archive, start);
+		else if (!plan->own_only && ha_windows_is_whole(&wal->files, wal->line, start))
+			local = ha_wal_folder_path(wal, file);
+		if (local.text[0] != '\0')
+			ok = symlink(local.text, to.text) == 0 || cant_write(to.text, fault);
 		else
 			ok = ha_scan_load(&scan, start, bytes, &file, fault) &&
 				(ha_files_write(to.text, bytes, size, 0600) || cant_write(to.text, fault));
@@ -338,20 +342,31 @@ compare(HaRestore *restore, HaFault *fault)
 							ha_wal_folder_path(wal, file).text);
 }
 
+/* A search for the target can have fetched more WAL than the plan needs, and to the same disk. */
+static bool
+check_space(const HaRestore *restore, HaFault *fault)
+{
+	const HaPlan *plan = restore->plan;
+	const HaArchive *archive = &plan->catalog->wal.archive;
+	uint64_t unfetched = (uint64_t) ha_archive_count_unfetched(archive, plan->backup->start_lsn, plan->expected_lsn);
+	uint64_t needed = ha_plan_bytes(plan) + ha_plan_bytes(plan) / 10 + unfetched * archive->files.segment_bytes;
+	uint64_t space;
+
+	if (ha_files_space(restore->data.text) < needed + ha_repository_reserve(restore->data.text))
+		ha_archive_discard_outside(archive, plan->backup->start_lsn, plan->expected_lsn);
+	space = ha_files_space(restore->data.text);
+	return space >= needed || errno == ENOTSUP ||
+		ha_fault(fault, NULL, "not enough disk space in \"%s\": %s required, %s free", restore->data.text,
+				 ha_moment_size(needed).text, ha_moment_size(space).text);
+}
+
 bool
 ha_restore_run(HaRestore *restore, HaFault *fault)
 {
-	const HaPlan *plan = restore->plan;
-	bool fetches = ha_repository_has_stanza(plan->catalog->repository);
-	uint64_t needed = ha_plan_bytes(plan) + ha_plan_bytes(plan) / 10 +
-		(fetches ? plan->expected_lsn - plan->backup->start_lsn : 0);
-	uint64_t space = ha_files_space(restore->data.text);
+	bool fetches = ha_repository_has_stanza(restore->plan->catalog->repository);
 
 	restore->confined = ha_cell_possible();
-	if (space < needed && errno != ENOTSUP)
-		return ha_fault(fault, NULL, "not enough disk space in \"%s\": %s required, %s free", restore->data.text,
-						ha_moment_size(needed).text, ha_moment_size(space).text);
-	return check_new_tablespaces(restore, fault) &&
+	return check_space(restore, fault) && check_new_tablespaces(restore, fault) &&
 		(fetches ? ha_pgbackrest_restore : copy_and_verify)(restore, fault) && prepare(restore, fault) &&
 		ha_restore_recover(restore, fault) && check_links(restore, fault) && compare(restore, fault);
 }

@@ -95,6 +95,9 @@ extern bool ha_restore_print_dropped(HaRestore *restore, const char *database, c
 /* The files of the plan's backup, checked, without recovery settings. */
 extern bool ha_pgbackrest_restore(HaRestore *restore, HaFault *fault);
 
+/* Reports how far the copy is, judging by the free space of its disk before the copy and now. */
+extern void ha_restore_tell_copy(const HaRestore *restore, uint64_t space_before);
+
 /* Waits for a task, within the limit of a phase that began at began_us. False with a passing fault: it was stopped. */
 extern bool ha_restore_await(const HaRestore *restore, HaTask *task, HaUs began_us, HaFault *fault);
 

@@ -5,10 +5,15 @@
 #include <unistd.h>
 
 #include "backup/pgbackrest/command.h"
+#include "backup/pgbackrest/scratch.h"
+#include "backup/pgbackrest/worker.h"
 #include "backup/restore.h"
 #include "common/clock.h"
 #include "common/files.h"
 #include "pgtools/conffile.h"
+
+#define TURN_US (10 * HA_US_PER_MS)
+#define TELL_EVERY_US (5 * HA_SECOND_US)
 
 /* Our own recovery follows. pgBackRest has commented out the member's lines with these names, and added its own. */
 static bool
@@ -25,16 +30,16 @@ drop_recovery_settings(const HaRestore *restore, HaFault *fault)
  * refuses a backup that the archive's highest timeline does not continue, unless it is to stay on the backup's own; and
  * --type=none does not take that option.
  */
-bool
-ha_pgbackrest_restore(HaRestore *restore, HaFault *fault)
+static bool
+run_restore(const void *self, HaFault *fault)
 {
+	const HaRestore *restore = self;
 	const HaRepository *repository = restore->plan->catalog->repository;
-	HaBackup backup = *restore->plan->backup;
-	HaPath set = ha_path("--set=%s", backup.id);
+	HaPath set = ha_path("--set=%s", restore->plan->backup->id);
 	HaPath data = ha_path("--pg1-path=%s", restore->data.text);
 	HaPath tablespaces = ha_path("--tablespace-map-all=%s", restore->tablespaces.text);
-	HaPath lock = ha_path("--lock-path=%s/wal/lock.%d", repository->directory, (int) getpid());
-	HaPath spool = ha_path("--spool-path=%s", strchr(lock.text, '/'));
+	HaPath lock;
+	HaPath spool;
 	const char *const arguments[] = {"restore",
 									 set.text,
 									 data.text,
@@ -54,11 +59,47 @@ ha_pgbackrest_restore(HaRestore *restore, HaFault *fault)
 									 "--reset-recovery-option",
 									 "--reset-archive-mode",
 									 NULL};
-	HaUs began_us = ha_clock_now().mono_us;
-	bool ok = ha_pgbackrest_succeeds(repository, arguments,
-									 restore->limit_us != 0 ? restore->limit_us : HA_PGBACKREST_COPY_US, fault);
+	HaScratch scratch;
+	bool ok;
 
-	(void) ha_files_remove_tree(strchr(lock.text, '/'));
+	if (!ha_scratch_make(&scratch, repository, fault))
+		return false;
+	lock = ha_path("--lock-path=%s", scratch.path.text);
+	spool = ha_path("--spool-path=%s", scratch.path.text);
+	ok = ha_pgbackrest_succeeds(repository, arguments,
+								restore->limit_us != 0 ? restore->limit_us : HA_PGBACKREST_COPY_US, fault);
+	ha_scratch_remove(&scratch);
+	return ok;
+}
+
+/* The copy's progress shows in the space that it takes. pgBackRest has a time limit, so this wait ends. */
+static bool
+copy_with_progress(const HaRestore *restore, HaFault *fault)
+{
+	uint64_t space_before = ha_files_space(restore->data.text);
+	HaUs told_us = ha_clock_now().mono_us;
+	HaWorker worker;
+
+	if (!ha_worker_begin(&worker, run_restore, restore, fault))
+		return false;
+	while (ha_worker_runs(&worker) && ha_process_pause(TURN_US))
+	{
+		if (restore->quiet || ha_clock_now().mono_us - told_us < TELL_EVERY_US)
+			continue;
+		told_us = ha_clock_now().mono_us;
+		ha_restore_tell_copy(restore, space_before);
+	}
+	return ha_worker_end(&worker, fault);
+}
+
+bool
+ha_pgbackrest_restore(HaRestore *restore, HaFault *fault)
+{
+	const HaRepository *repository = restore->plan->catalog->repository;
+	HaBackup backup = *restore->plan->backup;
+	HaUs began_us = ha_clock_now().mono_us;
+	bool ok = copy_with_progress(restore, fault);
+
 	restore->copy_us = ha_clock_now().mono_us - began_us;
 	if (!ok && !fault->lasting)
 		return false;

@@ -12,8 +12,7 @@
 #include "backup/wal_folder.h"
 #include "common/files.h"
 #include "common/process.h"
-#include "backup/pgbackrest/command.h"
-#include "backup/pgbackrest/fetch.h"
+#include "backup/pgbackrest/readahead.h"
 
 #define HISTORY_BYTES_MAX ((size_t) 4 << 20)
 #define LOAD_TRIES 5
@@ -195,7 +194,9 @@ ha_wal_folder_open(HaWalFolder *folder, const HaRepository *repository, const ch
 bool
 ha_wal_folder_open_archive(HaWalFolder *folder, const HaRepository *repository, const json_t *listing, HaFault *fault)
 {
-	return open_folder(folder, repository, "wal", ha_json_text(listing, "received"), listing, fault);
+	return open_folder(folder, repository, "wal", ha_json_text(listing, "received"), listing, fault) &&
+		(ha_archive_open(&folder->archive, repository, listing, folder->files, folder->line) ||
+		 ha_fault(fault, NULL, "out of memory"));
 }
 
 void
@@ -203,6 +204,7 @@ ha_wal_folder_close(HaWalFolder *folder)
 {
 	while (folder->aside_count > 0)
 		free(folder->aside[--folder->aside_count]);
+	ha_archive_close(&folder->archive);
 	free(folder->aside);
 	free(folder->files.file);
 	free(folder->line);
@@ -259,40 +261,20 @@ typedef struct Best
 	bool own;
 } Best;
 
-/* Scans often begin with the segment that the last one has ended in. */
-static bool
-fetch_archived(const HaWalFolder *folder, HaWalFile file, uint8_t *bytes, HaFault *fault)
-{
-	static HaWalFile last;
-	static char *content;
-	static size_t count;
-	size_t size = folder->files.segment_bytes;
-
-	if (content == NULL || ha_windows_compare(&last, &file) != 0)
-	{
-		free(content);
-		content = ha_pgbackrest_fetch(folder->repository, ha_wal_folder_path(folder, file).text, &count, fault);
-		last = file;
-	}
-	memset(bytes, 0, size);
-	if (content != NULL)
-		memcpy(bytes, content, count < size ? count : size);
-	return content != NULL;
-}
-
 /* Takes the file if it has more than the best so far, and no byte from `end` on. */
 static bool
-try_file(const HaWalFolder *folder, HaWalFile file, HaLsn end, Best *best, HaFault *fault)
+try_file(const HaWalFolder *folder, size_t index, HaLsn end, Best *best, HaFault *fault)
 {
+	HaWalFile file = folder->files.file[index];
 	uint32_t size = folder->files.segment_bytes;
 	uint8_t *bytes = best->written == 0 ? best->bytes : best->other;
 	uint32_t written = size;
 
 	if (end <= file.start || (best->written > 0 && !best->file.partial))
 		return true;
-	if (ha_repository_has_stanza(folder->repository))
+	if (folder->archive.fetcher != NULL)
 	{
-		if (!fetch_archived(folder, file, bytes, fault))
+		if (!ha_fetcher_read(folder->archive.fetcher, index, bytes, fault))
 			return false;
 	}
 	else if (!ha_wal_folder_read(folder, &file, bytes))
@@ -328,7 +310,7 @@ try_folder(const HaWalFolder *folder, const HaLine *line, HaLsn start, HaLsn lim
 	{
 		HaLsn end = ha_windows_end_of(line, files->file[i].tli);
 
-		if (!try_file(folder, files->file[i], end < limit ? end : limit, best, fault))
+		if (!try_file(folder, i, end < limit ? end : limit, best, fault))
 			return false;
 	}
 	return true;
@@ -412,6 +394,22 @@ judge_end(const HaScan *scan, HaLsn position, HaFault *fault)
 	return HA_WAL_DAMAGED;
 }
 
+typedef struct Visit
+{
+	const HaScan *scan;
+	int64_t commit_us; /* This is the time of the last commit that was read. */
+} Visit;
+
+static bool
+visit_record(void *self, const HaWalRecord *record)
+{
+	Visit *visit = self;
+
+	if (record->kind == HA_WAL_COMMIT)
+		visit->commit_us = record->wall_us;
+	return visit->scan->visit == NULL || visit->scan->visit(visit->scan->self, record);
+}
+
 HaWalEnd
 ha_scan_run(HaScan *scan, HaLsn from, HaFault *fault)
 {
@@ -419,23 +417,29 @@ ha_scan_run(HaScan *scan, HaLsn from, HaFault *fault)
 	Best best = {.bytes = malloc(repository->segment_bytes)};
 	HaWalEnd end = HA_WAL_MORE;
 	HaWalReader reader;
+	HaReadahead ahead;
+	Visit visit = {scan, 0};
 
 	ha_wal_reader_begin(&reader, repository->segment_bytes, repository->system_id, from);
+	ha_readahead_begin(&ahead, &scan->wal->archive, from, scan->until_lsn, scan->until_us);
 	while (end == HA_WAL_MORE)
 	{
 		scan->segment = reader.position - reader.position % repository->segment_bytes;
 		end = HA_WAL_DAMAGED;
+		ha_readahead_advance(&ahead, scan->segment);
 		if (best.bytes == NULL || ha_process_interrupted())
 			ha_fault(fault, NULL, best.bytes == NULL ? "out of memory" : "interrupted");
 		else if (!load_steady(scan, &reader, &best, fault))
 			break;
-		else if ((end = ha_wal_reader_read(&reader, best.bytes, best.file.partial, scan->visit, scan->self)) ==
+		else if ((end = ha_wal_reader_read(&reader, best.bytes, best.file.partial, visit_record, &visit)) ==
 				 HA_WAL_END)
 			end = judge_end(scan, reader.position, fault);
 		else if (end == HA_WAL_DAMAGED)
 			ha_fault_lasting(fault, NULL, "\"%s\" is damaged near %X/%X",
 							 ha_wal_folder_path(best.own ? scan->own : scan->wal, best.file).text,
 							 HA_LSN_ARGS(reader.position));
+		else if (end == HA_WAL_MORE && ha_readahead_is_past_time(&ahead, scan->segment, visit.commit_us))
+			end = HA_WAL_STOPPED;
 	}
 	free(best.bytes);
 	return end;

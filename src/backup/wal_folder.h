@@ -6,6 +6,7 @@
 #ifndef HA_BACKUP_WAL_FOLDER_H
 #define HA_BACKUP_WAL_FOLDER_H
 
+#include "backup/pgbackrest/archive.h"
 #include "backup/repository.h"
 #include "pgtools/pure/wal_reader.h"
 #include "backup/pure/windows.h"
@@ -19,6 +20,7 @@ typedef struct HaWalFolder
 	HaLsn received; /* so far the WAL has once been there; 0 = not known */
 	int aside_count;
 	struct dirent **aside; /* with repository->aside: file.folder - 1 is an index of these */
+	HaArchive archive;	   /* The files that were fetched from a stanza stay until the folder is closed. */
 } HaWalFolder;
 
 /*
@@ -28,7 +30,10 @@ typedef struct HaWalFolder
 extern bool ha_wal_folder_list(HaWalFolder *folder, const HaRepository *repository, const char *below, HaFault *fault);
 extern bool ha_wal_folder_open(HaWalFolder *folder, const HaRepository *repository, const char *below, HaFault *fault);
 
-/* The archive of a stanza, by its listing (pgbackrest/pgbackrest.h). Only history files lie in wal/ then. */
+/*
+ * The archive of a stanza, by its listing (pgbackrest/pgbackrest.h). Only history files and scratch directories lie in
+ * wal/ then.
+ */
 extern bool
 ha_wal_folder_open_archive(HaWalFolder *folder, const HaRepository *repository, const json_t *listing, HaFault *fault);
 extern void ha_wal_folder_close(HaWalFolder *folder);
@@ -73,6 +78,14 @@ typedef struct HaScan
 	void *self;
 
 	bool own_only; /* nothing beyond own_end is wanted */
+
+	/*
+	 * The next two say how far the visitor wants to read, so that a stanza's files are fetched in parallel and with
+	 * progress reports. Each is 0 if unknown, and the maximum of its type for all WAL. The position is only a hint.
+	 * With a time, the scan of a stanza ends with HA_WAL_STOPPED soon after the last commit up to that time.
+	 */
+	HaLsn until_lsn;
+	int64_t until_us;
 
 	HaLsn segment; /* afterwards: where the one begins that was read last */
 } HaScan;
