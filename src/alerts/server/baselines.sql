@@ -1,14 +1,19 @@
 -- baselines.sql: the sources of the rules that compare the last minutes with the past: statements and errors.
+--
+-- PL/pgSQL keeps the plans of its queries. A function in SQL would be planned at each evaluation of its rule.
 
 -- A baseline that moved on would take in the trouble itself, and its alert would be called resolved. So it stays before
 -- the oldest alert of the rule, for a day.
 CREATE FUNCTION haops_internal.baseline_end(rule text, margin interval) RETURNS timestamptz
-LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
+LANGUAGE plpgsql STABLE STRICT PARALLEL RESTRICTED
+SET plan_cache_mode = force_generic_plan
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT greatest(now() - interval '1 day', least(now() - margin - 2 * (SELECT every FROM ONLY haops.alert_rule
+BEGIN
+	RETURN greatest(now() - interval '1 day', least(now() - margin - 2 * (SELECT every FROM ONLY haops.alert_rule
 		WHERE name = $1), min(starts_at) - margin / 2))
-	FROM haops_internal.alert a WHERE a.rule = $1 AND ended_at IS NULL
+	FROM haops_internal.alert a WHERE a.rule = $1 AND ended_at IS NULL;
+END
 $$;
 COMMENT ON FUNCTION haops_internal.baseline_end IS 'the time at which the baseline of a rule ends';
 
@@ -23,10 +28,13 @@ CREATE FUNCTION haops_internal.regressions(every interval, baseline_to timestamp
 	OUT queryid bigint, OUT members text, OUT since timestamptz, OUT added_s float8, OUT mean_ms float8,
 	OUT blocks float8, OUT usual_ms float8, OUT usual_blocks float8)
 RETURNS SETOF record
-LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED ROWS 5
+LANGUAGE plpgsql STABLE STRICT PARALLEL RESTRICTED ROWS 5
+SET plan_cache_mode = force_generic_plan
 SET search_path = pg_catalog, pg_temp
 AS $$
-	WITH recent AS MATERIALIZED (
+#variable_conflict use_column
+BEGIN
+	RETURN QUERY WITH recent AS MATERIALIZED (
 		SELECT label[2] AS database, id, string_agg(label[1], ', ' ORDER BY value[2] DESC) AS members,
 			max(until) - every AS since, sum(value[1])::float8 * 60 / extract(epoch FROM max(until - since))
 				AS per_minute,
@@ -61,7 +69,8 @@ AS $$
 			SELECT percentile_disc(0.95) WITHIN GROUP (ORDER BY (h.value[4] + h.value[5] + h.value[7]) / h.value[1])
 			FROM haops_internal.history_of('statements', baseline_to - interval '1 day', baseline_to, 2 | 8, 1,
 				ARRAY[r.id]) h
-			WHERE h.label[2] = r.database AND h.label[4] = 't' AND h.value[1] > 0) END
+			WHERE h.label[2] = r.database AND h.label[4] = 't' AND h.value[1] > 0) END;
+END
 $$;
 COMMENT ON FUNCTION haops_internal.regressions IS
 'the statements that have become slower, with the seconds that this adds to each minute';
@@ -116,10 +125,16 @@ CREATE FUNCTION haops_internal.error_bursts(baseline_to timestamptz, OUT databas
 	OUT since timestamptz, OUT per_minute float8, OUT usual_per_minute float8, OUT message text, OUT username text,
 	OUT application text, OUT member text, OUT id bigint)
 RETURNS SETOF record
-LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED ROWS 5
+LANGUAGE plpgsql STABLE STRICT PARALLEL RESTRICTED ROWS 5
+SET plan_cache_mode = force_generic_plan
 SET search_path = pg_catalog, pg_temp
 AS $$
-	WITH error AS MATERIALIZED (
+#variable_conflict use_column
+BEGIN
+	IF NOT EXISTS (SELECT FROM haops_internal.history_of('errors', now() - interval '2 min', 'infinity')) THEN
+		RETURN;
+	END IF;
+	RETURN QUERY WITH error AS MATERIALIZED (
 		SELECT *, coalesce(database, '-') AS place FROM haops_internal.errors(now() - interval '2 min', 'infinity')
 		WHERE sqlstate !~ '^(08|57P0[1-4]|53300)' AND other_id IS NULL AND conflicts = 0),
 	recent AS MATERIALIZED (
@@ -156,7 +171,8 @@ AS $$
 		FROM haops_internal.history_of('errors', baseline_to - interval '1 day', baseline_to, 2 | 8 | 16 | 128 | 256,
 			600000, array_remove(ARRAY[b.id], NULL)) h
 		WHERE (coalesce(h.label[2], '-'), h.label[6]) = (b.place, b.sqlstate) AND 2 * h.value[1] >= b.errors))
-	ORDER BY b.place, b.sqlstate, b.id IS NULL, b.errors DESC, e.errors DESC, e.id
+	ORDER BY b.place, b.sqlstate, b.id IS NULL, b.errors DESC, e.errors DESC, e.id;
+END
 $$;
 COMMENT ON FUNCTION haops_internal.error_bursts IS 'the errors that have become much more frequent, with an example';
 

@@ -8,17 +8,21 @@ SET search_path = pg_catalog, pg_temp
 AS $$ SELECT coalesce('queryid=' || id, '-') $$;
 COMMENT ON FUNCTION haops_internal.statement_label IS 'what haops_internal.with_statements() replaces by the statement';
 
+-- Two rules call this every 15 s, and PL/pgSQL keeps the plan, which costs more to make than to run.
 CREATE FUNCTION haops_internal.top_applications(scope text, name text) RETURNS text
-LANGUAGE sql STABLE PARALLEL RESTRICTED
+LANGUAGE plpgsql STABLE PARALLEL RESTRICTED
+SET plan_cache_mode = force_generic_plan
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT coalesce(string_agg(format('%s (%s) %s', application, username, count), ', ' ORDER BY count DESC), '-')
+BEGIN
+	RETURN coalesce(string_agg(format('%s (%s) %s', application, username, count), ', ' ORDER BY count DESC), '-')
 	FROM (SELECT left(coalesce(nullif(application_name, ''), '-'), 40) AS application,
 			left(haops_internal.readable(usename), 20) AS username, count(*)
 		FROM pg_stat_activity
 		WHERE backend_type = 'client backend'
 			AND CASE scope WHEN 'role' THEN usename = name WHEN 'database' THEN datname = name ELSE true END
-		GROUP BY 1, 2 ORDER BY 3 DESC, 1 LIMIT 2) a
+		GROUP BY 1, 2 ORDER BY 3 DESC, 1 LIMIT 2) a;
+END
 $$;
 COMMENT ON FUNCTION haops_internal.top_applications IS
 'the applications with the most connections, in a scope of haops.connections';

@@ -7,22 +7,12 @@
 
 #include "access/xlog.h"
 #include "alerts/server/book.h"
-#include "catalog/pg_type_d.h"
-#include "runtime/server/monitor_query.h"
+#include "runtime/server/monitor_transaction.h"
 #include "runtime/server/workers.h"
 #include "utils/builtins.h"
-#include "utils/snapmgr.h"
+#include "utils/jsonb.h"
 
-static const char rows_query[] =
-	"SELECT o ->> 'rule', (o ->> 'known')::boolean, o ->> 'why',"
-	" ($1 ->> 'now_us')::bigint - (o ->> 'at_us')::bigint,"
-	" r.row ->> 'value', ARRAY(SELECT l.key FROM jsonb_each_text(r.row -> 'labels') l ORDER BY l.key),"
-	" ARRAY(SELECT coalesce(l.value, '') FROM jsonb_each_text(r.row -> 'labels') l ORDER BY l.key), r.row IS NOT NULL,"
-	" (o ->> 'at_us')::bigint, (o ->> 'partial')::boolean, (r.row ->> 'key')::bigint, (r.row ->> 'level')::bigint,"
-	" (r.row ->> 'since_us')::bigint, o ->> 'definition'"
-	" FROM jsonb_array_elements($1 -> 'results') o"
-	" LEFT JOIN LATERAL jsonb_array_elements(o -> 'rows') AS r (row) ON true"
-	" ORDER BY 9 DESC, 1 LIMIT 20000";
+#define RESULTS_MAX 20000
 
 /* ---- Writing ---- */
 
@@ -55,85 +45,144 @@ ha_outcome_write(StringInfo json, const HaOutcome *outcome, const char *definiti
 
 /* ---- Reading ---- */
 
-static int64
-number_of(HeapTuple tuple, TupleDesc form, int column)
+/* The result is NULL unless `object` is an object that has this key. */
+static JsonbValue *
+field_of(const JsonbValue *object, const char *key)
 {
-	bool null;
+	if (object == NULL || object->type != jbvBinary || !JsonContainerIsObject(object->val.binary.data))
+		return NULL;
+	return getKeyJsonValueFromContainer(object->val.binary.data, key, (int) strlen(key), NULL);
+}
 
-	return DatumGetInt64(SPI_getbinval(tuple, form, column, &null));
+/* The result is NULL unless `array` is an array that has this element. */
+static JsonbValue *
+element_of(const JsonbValue *array, uint32 index)
+{
+	if (array == NULL || array->type != jbvBinary || !JsonContainerIsArray(array->val.binary.data))
+		return NULL;
+	return getIthJsonbValueFromContainer(array->val.binary.data, index);
+}
+
+/* The result is NULL unless the value is a string or a number. */
+static char *
+text_of(const JsonbValue *value)
+{
+	if (value != NULL && value->type == jbvNumeric)
+		return DatumGetCString(DirectFunctionCall1(numeric_out, NumericGetDatum(value->val.numeric)));
+	return value != NULL && value->type == jbvString ? pnstrdup(value->val.string.val, value->val.string.len) : NULL;
+}
+
+static int64
+number_of(const JsonbValue *value)
+{
+	const char *text = text_of(value);
+
+	return text != NULL ? pg_strtoint64(text) : 0;
 }
 
 static bool
-truth_of(HeapTuple tuple, TupleDesc form, int column)
+truth_of(const JsonbValue *value)
 {
-	bool null;
-	Datum value = SPI_getbinval(tuple, form, column, &null);
+	return value != NULL && value->type == jbvBool && value->val.boolean;
+}
 
-	return !null && DatumGetBool(value);
+static int
+compare_labels(const void *a, const void *b)
+{
+	return strcmp(((const HaLabelText *) a)->name, ((const HaLabelText *) b)->name);
 }
 
 static void
-add_finding(HaOutcome *outcome, HeapTuple tuple, TupleDesc form)
+read_labels(const JsonbValue *labels, HaFinding *finding)
 {
-	HaFinding *finding;
+	JsonbIterator *iterator;
+	JsonbIteratorToken token;
+	JsonbValue item;
+	const char *name = NULL;
 
-	if (outcome->count == HA_RULE_FINDINGS_MAX)
+	if (labels == NULL || labels->type != jbvBinary)
 		return;
-	if (outcome->finding == NULL)
-		outcome->finding = palloc(sizeof(HaFinding) * HA_RULE_FINDINGS_MAX);
-	finding = &outcome->finding[outcome->count++];
-	*finding = (HaFinding){.value = SPI_getvalue(tuple, form, 5)};
-	finding->label_count = ha_words_labels(tuple, form, 6, 7, finding->label, HA_LABELS_MAX - 1);
-	finding->key = (uint64) number_of(tuple, form, 11);
-	finding->level = (HaLevel) number_of(tuple, form, 12);
-	finding->since_us = number_of(tuple, form, 13);
-}
-
-/* A row is an alert, or a rule without alerts. Those of one rule follow one another. */
-static List *
-add_reported(List *all, HeapTuple tuple, TupleDesc form)
-{
-	const char *rule = SPI_getvalue(tuple, form, 1);
-
-	if (rule == NULL)
-		return all;
-	if (all == NIL || strcmp(((HaReported *) llast(all))->rule, rule) != 0)
+	iterator = JsonbIteratorInit(labels->val.binary.data);
+	while (finding->label_count < HA_LABELS_MAX - 1 && (token = JsonbIteratorNext(&iterator, &item, true)) != WJB_DONE)
 	{
-		HaReported *reported = palloc(sizeof(HaReported));
+		const char *text = token == WJB_KEY || token == WJB_VALUE ? text_of(&item) : NULL;
 
-		*reported = (HaReported){.rule = rule,
-								 .definition = SPI_getvalue(tuple, form, 14),
-								 .at_us = number_of(tuple, form, 9),
-								 .age_us = number_of(tuple, form, 4),
-								 .outcome = {.known = truth_of(tuple, form, 2),
-											 .partial = truth_of(tuple, form, 10),
-											 .why = SPI_getvalue(tuple, form, 3)}};
-		all = lappend(all, reported);
+		if (token == WJB_KEY)
+			name = text;
+		else if (token == WJB_VALUE)
+			finding->label[finding->label_count++] = (HaLabelText){name, text != NULL ? text : pstrdup("")};
 	}
-	if (truth_of(tuple, form, 8))
-		add_finding(&((HaReported *) llast(all))->outcome, tuple, form);
-	return all;
+	qsort(finding->label, finding->label_count, sizeof(HaLabelText), compare_labels);
 }
 
+static void
+read_findings(const JsonbValue *rows, HaOutcome *outcome)
+{
+	if (element_of(rows, 0) == NULL)
+		return;
+	outcome->count = Min(JsonContainerSize(rows->val.binary.data), HA_RULE_FINDINGS_MAX);
+	outcome->finding = palloc(sizeof(HaFinding) * outcome->count);
+	for (uint32 i = 0; i < outcome->count; i++)
+	{
+		const JsonbValue *row = element_of(rows, i);
+
+		outcome->finding[i] = (HaFinding){.key = (uint64) number_of(field_of(row, "key")),
+										  .level = (HaLevel) number_of(field_of(row, "level")),
+										  .since_us = number_of(field_of(row, "since_us")),
+										  .value = text_of(field_of(row, "value"))};
+		read_labels(field_of(row, "labels"), &outcome->finding[i]);
+	}
+}
+
+/* A job's answer has no times. */
+static HaReported *
+read_reported(const JsonbValue *result, int64 now_us)
+{
+	HaReported *reported = palloc(sizeof(HaReported));
+	int64 at_us = number_of(field_of(result, "at_us"));
+
+	*reported = (HaReported){.rule = text_of(field_of(result, "rule")),
+							 .definition = text_of(field_of(result, "definition")),
+							 .at_us = at_us,
+							 .age_us = now_us > 0 && at_us > 0 ? now_us - at_us : 0,
+							 .outcome = {.known = truth_of(field_of(result, "known")),
+										 .partial = truth_of(field_of(result, "partial")),
+										 .why = text_of(field_of(result, "why"))}};
+	read_findings(field_of(result, "rows"), &reported->outcome);
+	return reported;
+}
+
+static int
+newest_first(const ListCell *a, const ListCell *b)
+{
+	const HaReported *first = lfirst(a);
+	const HaReported *second = lfirst(b);
+
+	return first->at_us != second->at_us ? (first->at_us < second->at_us ? 1 : -1) : strcmp(first->rule, second->rule);
+}
+
+/* The leader reads all results of a node every few seconds, and a query over them would cost much more. */
 List *
 ha_outcome_read(const char *answer)
 {
-	MemoryContext caller = CurrentMemoryContext;
+	JsonbValue root;
+	const JsonbValue *results;
+	const JsonbValue *result;
 	List *all = NIL;
-	Datum value;
+	int64 now_us;
 
 	ha_monitor_begin();
-	PushActiveSnapshot(GetTransactionSnapshot());
-	value = DirectFunctionCall1(jsonb_in, CStringGetDatum(answer));
-	SPI_connect();
-	if (SPI_execute_plan(ha_monitor_plan(rows_query, 1, JSONBOID), &value, NULL, true, 0) != SPI_OK_SELECT)
-		elog(ERROR, "could not read the rule results that a member sent");
-	MemoryContextSwitchTo(caller);
-	for (uint64 i = 0; i < SPI_processed; i++)
-		all = add_reported(all, SPI_tuptable->vals[i], SPI_tuptable->tupdesc);
-	SPI_finish();
-	PopActiveSnapshot();
-	MemoryContextSwitchTo(caller);
+	JsonbToJsonbValue(DatumGetJsonbP(DirectFunctionCall1(jsonb_in, CStringGetDatum(answer))), &root);
+	now_us = number_of(field_of(&root, "now_us"));
+	results = field_of(&root, "results");
+	for (uint32 i = 0; i < RESULTS_MAX && (result = element_of(results, i)) != NULL; i++)
+	{
+		HaReported *reported = read_reported(result, now_us);
+
+		if (reported->rule != NULL)
+			all = lappend(all, reported);
+	}
+	list_sort(all, newest_first);
 	return all;
 }
 

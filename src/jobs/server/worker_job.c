@@ -3,6 +3,8 @@
  */
 #include "runtime/server/compat.h"
 
+#include <unistd.h>
+
 #include "access/xact.h"
 #include "jobs/server/jobs.h"
 #include "runtime/server/catalog_version.h"
@@ -82,6 +84,17 @@ check_database(HaJob *job, Name name)
 	CommitTransactionCommand();
 }
 
+/*
+ * This handler runs after all of PostgreSQL's own cleanup. The handlers that it skips only free the memory of libraries
+ * such as OpenSSL, and would copy the postmaster's pages to do so, which takes a sixth of a short job's time.
+ */
+static void
+exit_at_once(void)
+{
+	(void) fflush(NULL);
+	_exit(0);
+}
+
 void
 ha_worker_job_main(Datum arg)
 {
@@ -101,5 +114,6 @@ ha_worker_job_main(Datum arg)
 	publish(job);
 	if (job->client != HA_JOB_CLIENT_COUNT)
 		run_request(job, NameStr(database));
+	(void) atexit(exit_at_once);
 	proc_exit(0);
 }

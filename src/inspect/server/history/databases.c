@@ -27,9 +27,9 @@ static const PGFunction counter[] = {
 	[HA_DATABASE_ROLLBACKS] = pg_stat_get_db_xact_rollback,
 };
 
-/* A list of HaActivityRow without labels. Counters that were reset count from 0. */
+/* A list of HaActivityRow without labels, with the counters from `first` on. Counters that were reset count from 0. */
 static List *
-read_increase(HTAB **last)
+read_increase(HTAB **last, size_t first)
 {
 	HASHCTL control = {.keysize = sizeof(Oid), .entrysize = sizeof(Counters)};
 	Relation relation = table_open(DatabaseRelationId, AccessShareLock);
@@ -47,7 +47,7 @@ read_increase(HTAB **last)
 		HaActivityRow *row = palloc0(sizeof(HaActivityRow));
 
 		now->reset_at = entry != NULL ? entry->stat_reset_timestamp : 0;
-		for (size_t i = HA_DATABASE_BLOCKS_HIT; i < lengthof(counter); i++)
+		for (size_t i = first; i < lengthof(counter); i++)
 		{
 			now->value[i] = DatumGetInt64(DirectFunctionCall1(counter[i], ObjectIdGetDatum(database)));
 			row->value[i] = now->value[i] -
@@ -68,7 +68,7 @@ void
 ha_recorder_databases(int64 elapsed_ms)
 {
 	static HTAB *last = NULL;
-	List *rows = read_increase(&last);
+	List *rows = read_increase(&last, HA_DATABASE_BLOCKS_HIT);
 
 	for (int i = 0; elapsed_ms > 0 && i < list_length(rows); i++)
 	{
@@ -83,7 +83,7 @@ ha_recorder_databases(int64 elapsed_ms)
 static int64
 count_transactions(HTAB **last)
 {
-	List *rows = read_increase(last);
+	List *rows = read_increase(last, HA_DATABASE_COMMITS);
 	int64 count = 0;
 
 	for (int i = 0; i < list_length(rows); i++)

@@ -77,12 +77,14 @@ COMMENT ON FUNCTION haops.statement_changes IS
 
 -- Time spent waiting for locks is left to the rule lock_wait.
 CREATE VIEW haops_internal.recent_statement AS
-	SELECT s.database, s."user" AS username, s.queryid, s.calls,
-		(s.total_ms / 1000 - coalesce(l.value[1], 0)) / s.calls AS mean_s
-	FROM haops_internal.statement_costs(now() - interval '10 min', 'infinity', false, false) s
-	LEFT JOIN haops_internal.history('sessions', now() - interval '20 min', 'infinity', 2 | 16 | 64) l
-		ON (l.id, l.label[2], l.label[3], l.label[5]) = (s.queryid, s.database, s."user", 'Lock')
-	WHERE s.toplevel AND s.calls > 0;
+	SELECT database, username, queryid, sum(calls)::bigint AS calls, sum(seconds) / sum(calls)::bigint AS mean_s
+	FROM (SELECT label[2], label[3], id, value[1], value[2]::float8 / 1e9
+		FROM haops_internal.history_of('statements', now() - interval '10 min', 'infinity', 2) WHERE label[4] = 't'
+		UNION ALL
+		SELECT label[2], label[3], id, 0, -value[1]
+		FROM haops_internal.history_of('sessions', now() - interval '20 min', 'infinity', 2 | 16 | 64)
+		WHERE label[5] = 'Lock') AS h (database, username, queryid, calls, seconds)
+	GROUP BY queryid, database, username HAVING sum(calls) > 0;
 COMMENT ON VIEW haops_internal.recent_statement IS 'mean time of the statements of the last ten minutes';
 
 GRANT SELECT ON haops_internal.recent_statement TO pg_monitor;
