@@ -8,6 +8,7 @@
 #include "backup/plan.h"
 #include "backup/verify.h"
 #include "common/moment.h"
+#include "pgtools/pure/saved_config.h"
 #include "backup/pure/retention.h"
 
 #define SEE_WINDOWS "run pg_haops backups to see what can be restored"
@@ -23,6 +24,8 @@ typedef struct Walk
 	HaLsn named; /* end of the last restore point of that name; 0 = none */
 	int times;
 	char *settings; /* read, but not yet known to lie before the target */
+	char *pieces; /* The leader's configuration is put together here. */
+	size_t pieces_length;
 } Walk;
 
 bool
@@ -40,6 +43,18 @@ ha_target_parse(const char *text, HaTarget *target, HaFault *fault)
 	return target->kind != HA_TARGET_TIME || ha_moment_parse(text, &target->wall_us, fault);
 }
 
+/* The record has no time, so it counts up to the first commit after a target time. */
+static void
+take_saved_config(Walk *walk, const char *piece)
+{
+	if (walk->pieces == NULL)
+		walk->pieces = malloc(HA_SAVED_SIZE);
+	if (walk->pieces == NULL || !ha_saved_add_piece(walk->pieces, &walk->pieces_length, piece))
+		return;
+	free(walk->plan->saved_config);
+	walk->plan->saved_config = strdup(walk->pieces);
+}
+
 static bool
 take_record(void *self, const HaWalRecord *record)
 {
@@ -54,6 +69,8 @@ take_record(void *self, const HaWalRecord *record)
 	if (record->kind == HA_WAL_TABLESPACE && record->name[0] != '\0' && walk->tablespaces++ < HA_PLAN_TABLESPACES_MAX)
 		snprintf(plan->tablespace[walk->tablespaces - 1], HA_WAL_NAME_SIZE, "%s", record->name);
 
+	if (record->kind == HA_WAL_SAVED_CONFIG)
+		take_saved_config(walk, record->name);
 	if (record->kind == HA_WAL_SETTINGS)
 	{
 		free(walk->settings);
@@ -121,6 +138,9 @@ walk_from(Walk *walk, const HaBackup *backup, HaFault *fault)
 		end = ha_scan_run(&scan, backup->start_lsn, fault);
 	free(walk->settings);
 	walk->settings = NULL;
+	free(walk->pieces);
+	walk->pieces = NULL;
+	walk->pieces_length = 0;
 	if (end != HA_WAL_DAMAGED || !fault->lasting)
 		return end;
 	if (plan->expected_lsn < backup->end_lsn && scan.own != NULL && !ha_verify(catalog->repository, backup, &own))
@@ -298,6 +318,8 @@ ha_plan_close(HaPlan *plan)
 	ha_wal_folder_close(&plan->own);
 	free(plan->settings);
 	plan->settings = NULL;
+	free(plan->saved_config);
+	plan->saved_config = NULL;
 }
 
 uint64_t

@@ -49,8 +49,8 @@ begin_copy(const HaRestore *restore, HaTask *task)
 	}
 	if (count == 1)
 	{
-		const char *const copy[] = {"/bin/cp",			"-RT", "--preserve=mode", "--reflink=auto", folder[0],
-									restore->data.text, NULL};
+		const char *how = restore->takes_files ? "--link" : "--reflink=auto";
+		const char *const copy[] = {"/bin/cp", "-RT", "--preserve=mode", how, folder[0], restore->data.text, NULL};
 
 		memcpy(argv, copy, sizeof(copy));
 	}
@@ -199,6 +199,7 @@ lay_out_histories(const HaRestore *restore, const char *work, HaFault *fault)
 	HaTli target = ha_windows_tli_at(line, restore->plan->last_lsn);
 	HaPath path = ha_path("%s/%08X.history", work, (unsigned) target);
 	FILE *file = target > 1 ? fopen(path.text, "we") : NULL;
+	HaTli highest = (HaTli) json_integer_value(json_object_get(restore->plan->catalog->listing, "highest_timeline"));
 	bool ok = target == 1 || file != NULL;
 
 	for (uint32_t i = 0; file != NULL && line->tli[i] != target; i++)
@@ -206,8 +207,9 @@ lay_out_histories(const HaRestore *restore, const char *work, HaFault *fault)
 				HA_LSN_ARGS(line->begin[i + 1]));
 	ok = ok && (file == NULL || fclose(file) == 0);
 
-	/* The new timeline gets the first number for which there is no file. */
-	for (HaTli tli = target + 1; ok && tli <= line->tli[line->count - 1] && tli - target < HA_LINE_TIMELINES_MAX; tli++)
+	/* The new timeline gets the first number for which there is no file. A stanza can have those of restored copies. */
+	highest = line->tli[line->count - 1] > highest ? line->tli[line->count - 1] : highest;
+	for (HaTli tli = target + 1; ok && tli <= highest && tli - target < HA_LINE_TIMELINES_MAX; tli++)
 	{
 		path = ha_path("%s/%08X.history", work, (unsigned) tli);
 		ok = mknod(path.text, S_IFREG | 0600, 0) == 0;
@@ -349,7 +351,8 @@ check_space(const HaRestore *restore, HaFault *fault)
 	const HaPlan *plan = restore->plan;
 	const HaArchive *archive = &plan->catalog->wal.archive;
 	uint64_t unfetched = (uint64_t) ha_archive_count_unfetched(archive, plan->backup->start_lsn, plan->expected_lsn);
-	uint64_t needed = ha_plan_bytes(plan) + ha_plan_bytes(plan) / 10 + unfetched * archive->files.segment_bytes;
+	uint64_t copied = restore->takes_files && !plan->backup->incremental ? 0 : ha_plan_bytes(plan);
+	uint64_t needed = copied + ha_plan_bytes(plan) / 10 + unfetched * archive->files.segment_bytes;
 	uint64_t space;
 
 	if (ha_files_space(restore->data.text) < needed + ha_repository_reserve(restore->data.text))

@@ -10,9 +10,17 @@
 #include "backup/drop_tracker.h"
 #include "backup/plan.h"
 #include "common/task.h"
+#include "settings/saved.h"
 
 #define HA_RESTORE_WORK "pgsql_tmp.restore" /* in the data directory, until it is ready */
 #define HA_RESTORE_AUTO_CONF "postgresql.auto.conf"
+
+typedef enum HaRestoreUse
+{
+	HA_RESTORE_COPY,		/* The server stands alone, and the cluster may still run. */
+	HA_RESTORE_NEW_CLUSTER, /* Such a copy becomes the first member of another cluster. */
+	HA_RESTORE_LOST_CLUSTER /* The server takes the place of a lost cluster, with its archive and hooks. */
+} HaRestoreUse;
 
 typedef struct HaRestore
 {
@@ -23,7 +31,11 @@ typedef struct HaRestore
 	const char *const *locations; /* where replay may create tablespaces; ends with NULL */
 	bool quiet;					  /* no progress is told */
 	HaUs limit_us;				  /* for each phase; 0 = none */
+	HaRestoreUse use;
+	const char *config; /* This directory gets the configuration files; NULL means the data directory. */
+	bool takes_files;	/* The repository is a temporary copy, so the backup's files are linked, and then changed. */
 
+	HaSaved saved; /* ha_restore_finish() sets this. */
 	bool confined;
 	HaPath key_file; /* the backup server's, if it is known */
 	HaUs copy_us;	 /* verifying goes on beside it */

@@ -8,6 +8,9 @@
 #include "pgtools/conffile.h"
 #include "common/files.h"
 #include "common/moment.h"
+#include "member/archived.h"
+#include "settings/bring.h"
+#include "settings/restored.h"
 
 #define LINE_SIZE (PATH_MAX + 64)
 
@@ -48,20 +51,64 @@ write_missing(const HaRestore *restore, HaFault *fault)
 		 append(restore, "postgresql.conf", "include_if_exists", HA_LEDGER_FILE, fault));
 }
 
-/* The recovery ran without the library, which replays them on a member. */
 static bool
-write_cluster_settings(const HaRestore *restore, HaFault *fault)
+write_replayed(const HaRestore *restore, const char *name, const char *text, HaFault *fault)
+{
+	HaPath path = ha_path("%s/%s", restore->data.text, name);
+
+	return text == NULL || ha_files_write(path.text, text, strlen(text), 0600) ||
+		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+}
+
+static void
+tell_nothing(void *self, const char *text)
+{
+	(void) self;
+	(void) text;
+}
+
+/* Without a saved configuration, the files that came with the backup are all that there is. */
+static bool
+write_backup_files(const HaRestore *restore, const HaLocal *local, HaFault *fault)
 {
 	const HaPlan *plan = restore->plan;
-	HaPath path = ha_path("%s/" HA_LEDGER_FILE, restore->data.text);
 
 	ha_repository_say(
 		plan->catalog->repository,
 		"settings made with pg_haops config are restored as of the target; changes made after %s with ALTER "
 		"SYSTEM, or in postgresql.conf or pg_hba.conf, are not restored",
 		ha_moment_text(plan->backup->started_us != 0 ? plan->backup->started_us : plan->backup->ended_us).text);
-	return plan->settings == NULL || ha_files_write(path.text, plan->settings, strlen(plan->settings), 0600) ||
-		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+	if (restore->config == NULL)
+		return write_missing(restore, fault);
+	ha_repository_say(plan->catalog->repository,
+					  "the backup has no saved configuration, so the server uses the files in \"%s\"; add your settings "
+					  "and pg_hba.conf lines there before other members join",
+					  local->config);
+	return true;
+}
+
+/* The recovery ran without the library, which replays the cluster's settings and the saved ones on a member. */
+static bool
+write_configuration(HaRestore *restore, const HaLocal *local, HaFault *fault)
+{
+	const HaPlan *plan = restore->plan;
+	const HaRepository *repository = plan->catalog->repository;
+
+	if (!write_replayed(restore, HA_LEDGER_FILE, plan->settings, fault) ||
+		!write_replayed(restore, HA_SAVED_FILE, plan->saved_config, fault))
+		return false;
+	ha_saved_free(&restore->saved);
+	if (!ha_saved_read(&restore->saved, NULL, local->data))
+		return write_backup_files(restore, local, fault);
+	ha_repository_say(repository,
+					  "the settings, pg_hba.conf and pg_ident.conf of the leader %s are restored into \"%s\"",
+					  ha_saved_fact(&restore->saved, "leader").text, local->config);
+
+	/* These files would be taken for the ones that count. */
+	for (int file = 0; restore->config != NULL && file < HA_SHOWN_COUNT; file++)
+		(void) ha_files_remove(local->data, ha_shown_names[file]);
+	return ha_saved_write(&restore->saved, local,
+						  restore->config != NULL ? repository->teller : (HaTeller){tell_nothing, NULL}, fault);
 }
 
 /* With data_directory, whoever starts the copy would start the original. An included file may set these, too. */
@@ -91,19 +138,82 @@ keep_places_here(const HaRestore *restore, HaFault *fault)
 	return ok;
 }
 
-/* Archiving is off: the cluster may still live, and this server's timeline could have the number of its next one. */
+/*
+ * Archiving is off: the cluster may still live, and this server's timeline could have the number of its next one. The
+ * hooks would move that cluster's addresses.
+ */
+static bool
+make_copy(const HaRestore *restore, const HaLocal *local, HaFault *fault)
+{
+	static const char *const hooks[] = {"pg_haops.on_opening",		 "pg_haops.on_promote",
+										"pg_haops.on_fence",		 "pg_haops.on_unfence",
+										"pg_haops.on_demote",		 "pg_haops.on_rejoin",
+										"pg_haops.on_leader_change", NULL};
+	HaPath altered = ha_path("%s/" HA_RESTORE_AUTO_CONF, local->data);
+	HaTeller teller = restore->plan->catalog->repository->teller;
+	HaPath superuser = ha_saved_fact(&restore->saved, "account");
+	int count;
+
+	return ha_conffile_unset(ha_path("%s/postgresql.conf", local->data).text, hooks, &count, fault) &&
+		ha_conffile_unset(altered.text, hooks, &count, fault) &&
+		ha_conffile_unset(altered.text, (const char *const[]){"archive_mode", NULL}, &count, fault) &&
+		append(restore, HA_RESTORE_AUTO_CONF, "archive_mode", "off", fault) &&
+		(restore->use == HA_RESTORE_NEW_CLUSTER || ha_restored_choose_sockets(local, teller, fault)) &&
+		ha_restored_admit(local, superuser.text[0] != '\0' ? superuser.text : "postgres", teller, fault);
+}
+
+/*
+ * The recovery has chosen a timeline that the repository does not have. Another archive may have that number, and
+ * archiving would then overwrite its files, or stop at them.
+ */
+static bool
+continue_archive(const HaRestore *restore, const HaLocal *local, HaFault *fault)
+{
+	const HaRepository *repository = restore->plan->catalog->repository;
+	char value[HA_PGDATA_VALUE_SIZE];
+	HaControl control;
+	const char *doubt = NULL;
+
+	if (!ha_pgdata_setting(local->programs, local->config, "archive_mode", value, fault) ||
+		!ha_pgdata_control(local->programs, local->data, &control, fault))
+		return false;
+	if (strcmp(value, "off") == 0)
+		return true;
+	if (!ha_pgdata_setting(local->programs, local->config, "restore_command", value, fault))
+		return false;
+	if (value[0] == '\0' && !ha_repository_has_stanza(repository))
+		doubt = "restore_command is not set, so the archive could not be checked for";
+	else if (ha_archived_tli_max(local, control.tli - 1) >= control.tli)
+		doubt = "the archive already has";
+	if (doubt != NULL)
+		ha_repository_say(repository,
+						  "WAL is NOT archived, because %s timeline %u; use a new archive, or move that timeline and "
+						  "later ones out of the old one, then run ALTER SYSTEM RESET archive_mode and restart",
+						  doubt, (unsigned) control.tli);
+
+	/* The old timelines are in the archive, and their last files here may be incomplete. */
+	return ha_archived_mark(local->data, ha_path("%08X", (unsigned) control.tli).text, fault) &&
+		(doubt == NULL || append(restore, HA_RESTORE_AUTO_CONF, "archive_mode", "off", fault));
+}
+
 bool
 ha_restore_finish(HaRestore *restore, HaFault *fault)
 {
-	static const char *const names[] = {"archive_mode", "hba_file", "ident_file", "external_pid_file", NULL};
+	static const char *const names[] = {"hba_file", "ident_file", "external_pid_file", NULL};
+	static HaLocal local;
+	const HaRepository *repository = restore->plan->catalog->repository;
 	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
 	HaPath conf = ha_path("%s/" HA_RESTORE_AUTO_CONF, restore->data.text);
 	int count;
 
+	snprintf(local.data, sizeof(local.data), "%s", restore->data.text);
+	snprintf(local.config, sizeof(local.config), "%s", restore->config != NULL ? restore->config : local.data);
+	snprintf(local.programs, sizeof(local.programs), "%s", repository->programs);
 	if ((rename(ha_path("%s/" HA_RESTORE_AUTO_CONF, work.text).text, conf.text) != 0 && errno != ENOENT) ||
 		!ha_files_remove_tree(work.text))
 		return ha_fault(fault, NULL, "could not write \"%s\": %s", conf.text, strerror(errno));
-	return ha_conffile_unset(conf.text, names, &count, fault) &&
-		append(restore, HA_RESTORE_AUTO_CONF, "archive_mode", "off", fault) && write_missing(restore, fault) &&
-		write_cluster_settings(restore, fault) && keep_places_here(restore, fault);
+	return write_configuration(restore, &local, fault) && ha_conffile_unset(conf.text, names, &count, fault) &&
+		(restore->config != NULL || keep_places_here(restore, fault)) &&
+		ha_restored_fit(&local, repository->teller, fault) &&
+		(restore->use == HA_RESTORE_LOST_CLUSTER ? continue_archive : make_copy)(restore, &local, fault);
 }

@@ -334,7 +334,7 @@ ha_machine_become_owner(HaLocalPlaces *places, HaFault *fault)
 		return ha_fault(fault, NULL, "\"%s\" and \"%s\" have different owners", places->config, places->data);
 	for (int i = 0; i < 4; i++)
 	{
-		if (*path[i] == NULL)
+		if (*path[i] == NULL || (path[i] == &places->key && strcmp(places->key, HA_KEY_STANDARD_INPUT) == 0))
 			continue;
 		kept[i] = whole(*path[i]);
 		*path[i] = kept[i].text;

@@ -150,9 +150,13 @@ static HaKeyError
 read_digits(int fd, HaKey *key)
 {
 	char line[4 * DIGITS];
-	ssize_t length = read(fd, line, sizeof(line));
-	HaKeyError error = length < 0 ? HA_KEY_FAILED : ha_key_parse(line, (size_t) length, key);
+	size_t length = 0;
+	ssize_t count;
+	HaKeyError error;
 
+	while ((count = read(fd, line + length, sizeof(line) - length)) > 0)
+		length += (size_t) count;
+	error = count < 0 ? HA_KEY_FAILED : ha_key_parse(line, length, key);
 	explicit_bzero(line, sizeof(line));
 	return error;
 }
@@ -161,9 +165,13 @@ HaKeyError
 ha_key_read(const char *path, HaKey *key)
 {
 	int fd;
-	HaKeyError error = error_of(ha_private_open(path, &fd));
+	HaKeyError error;
 	int saved;
 
+	if (strcmp(path, HA_KEY_STANDARD_INPUT) != 0)
+		error = error_of(ha_private_open(path, &fd));
+	else
+		error = (fd = fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)) >= 0 ? HA_KEY_OK : HA_KEY_FAILED;
 	ha_key_wipe(key);
 	if (error != HA_KEY_OK)
 		return error;

@@ -39,6 +39,9 @@ typedef enum HaKeyError
 extern const char *ha_key_text(HaKeyError error);
 extern const char *ha_key_hint(HaKeyError error);
 
+/* As the path of a key, this means standard input, so that a key can come through ssh without a file. */
+#define HA_KEY_STANDARD_INPUT "-"
+
 /* Reads the key; it is all zero unless HA_KEY_OK is returned. Wipe it with ha_key_wipe() after use. */
 extern HaKeyError ha_key_read(const char *path, HaKey *key);
 

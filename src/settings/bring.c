@@ -48,7 +48,8 @@ tidy(HaShown *shown, HaShownFile file)
 	{
 		bool ours = file == HA_SHOWN_HBA && memmem(line.at, (size_t) line.length, OUR_ROLES, strlen(OUR_ROLES)) != NULL;
 
-		if (ours || line.length == 0 || line.at[0] == '#')
+		if (ours || line.length == 0 || line.at[0] == '#' ||
+			memmem(line.at, (size_t) line.length, HA_BRING_RESTORE_MAP, strlen(HA_BRING_RESTORE_MAP)) != NULL)
 			continue;
 		memmove(to, line.at, (size_t) line.length);
 		to += line.length;
@@ -305,12 +306,26 @@ is_public(const char *path)
 	return stat(path, &about) == 0 && (about.st_mode & S_IROTH) != 0;
 }
 
+char *
+ha_bring_settings(const HaShown *shown, const char *before, const char *directory, HaTeller teller)
+{
+	char *text = without_missing_includes(merged_settings(before, directory, shown->text[HA_SHOWN_SETTINGS], teller),
+										  directory, teller);
+
+	if (text == NULL || strstr(shown->places, "private") == NULL ||
+		!is_public(ha_path("%s/postgresql.conf", directory).text) || keep_private(&text, directory, teller))
+		return text;
+	free(text);
+	return NULL;
+}
+
 /* Rules that take lines or names from elsewhere on the leader's machine are written out. */
 static bool
 came_along(const HaShown *shown, HaShownFile file, const char *data)
 {
 	char *text = ha_files_read(ha_path("%s/%s", data, ha_shown_names[file]).text, TEXT_BYTES, NULL);
-	bool came = text != NULL && strstr(shown->places, ha_shown_names[file]) != NULL;
+	bool came = text != NULL && strstr(shown->places, ha_shown_names[file]) != NULL &&
+		strstr(text, HA_BRING_RESTORE_MAP) == NULL;
 	const char *rest = text;
 
 	for (HaSpan line; came && file != HA_SHOWN_SETTINGS && ha_conf_next(&rest, &line);)
@@ -356,14 +371,9 @@ write_files(const HaShown *shown, const char *directory, HaTeller teller, HaFaul
 			ok = done[file].kept = ha_files_write(kept.text, before, strlen(before), 0600);
 		done[file].written = ok;
 		if (ok && file == HA_SHOWN_SETTINGS)
-			text = without_missing_includes(merged_settings(before != NULL ? before : "", directory, shown->text[file],
-															teller),
-											directory, teller);
+			text = ha_bring_settings(shown, before != NULL ? before : "", directory, teller);
 		else if (ok)
 			text = rules(file, shown->text[file], teller);
-		if (text != NULL && file == HA_SHOWN_SETTINGS && strstr(shown->places, "private") != NULL &&
-			is_public(path.text))
-			ok = keep_private(&text, directory, teller);
 		if (text != NULL && file == HA_SHOWN_HBA && is_public(path.text) &&
 			(strstr(text, "passwd") || strstr(text, "secret")))
 			ok = chmod(path.text, 0640) == 0;

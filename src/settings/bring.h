@@ -60,6 +60,15 @@ extern bool ha_bring_check(const HaLocalPlaces *places, HaFault *fault);
 extern bool
 ha_bring_into_copy(HaShown *shown, const HaLocal *local, const char *config, HaTeller teller, HaFault *fault);
 
+/*
+ * Returns the text of directory/postgresql.conf, which is `before`, with the leader's settings and without our block.
+ * The caller frees it. It is NULL if memory is lacking, or if the file for passwords could not be written.
+ */
+extern char *ha_bring_settings(const HaShown *shown, const char *before, const char *directory, HaTeller teller);
+
+/* The lines with this map admit the account that has restored a server. They never go to another machine. */
+#define HA_BRING_RESTORE_MAP "haops_restore"
+
 /* Puts the files back that ha_bring_into_copy() has kept. */
 extern void ha_bring_undo(const char *directory);
 

@@ -8,6 +8,7 @@
 #include "backup/daemon/parts.h"
 #include "peer/address.h"
 #include "pgtools/pgconn.h"
+#include "pgtools/pure/saved_config.h"
 
 HaConninfo
 ha_backup_conninfo(const HaBackupServer *server, HaBackupMember member, const char *database)
@@ -48,7 +49,7 @@ bool
 ha_backup_is_ours(const HaBackupServer *server, const PGresult *result)
 {
 	return (uint64_t) strtoll(ha_pgconn_text(result, 0, 0), NULL, 10) == server->repository.system_id &&
-		strcmp(ha_pgconn_text(result, 0, 1), server->repository.cluster_id) == 0;
+		strncmp(ha_pgconn_text(result, 0, 1), server->repository.cluster_id, 2 * HA_SAVED_LINEAGE_BYTES) == 0;
 }
 
 static char addresses[HA_MEMBERS_MAX * (HA_HOST_SIZE + 10)]; /* as this process knows them */

@@ -99,7 +99,10 @@ extern HaPgTarget ha_backup_target(const HaBackupServer *server, HaBackupMember 
 extern HaLsn ha_backup_lsn_of(const char *text);
 extern HaBackupMember ha_backup_member_of(const char *address);
 
-/* The result must begin with HA_BACKUP_IDENTITY_SQL. A cluster that was restored from these backups is another one. */
+/*
+ * The result must begin with HA_BACKUP_IDENTITY_SQL. A cluster that was restored from these backups is another one,
+ * unless --recover-cluster has put it in the place of ours.
+ */
 extern bool ha_backup_is_ours(const HaBackupServer *server, const PGresult *result);
 
 /* Asks a member for the members and what else the board knows of the cluster, and notes them in the repository. */

@@ -18,6 +18,7 @@
 #include "common/path.h"
 #include "member/archived.h"
 #include "settings/bring.h"
+#include "settings/restored.h"
 #include "settings/settings.h"
 #include "settings/setup.h"
 #include "settings/sockets.h"
@@ -69,6 +70,7 @@ static struct
 	HaEtcdOptions etcd;
 	bool with_etcd;
 	bool restored;
+	HaCreateOrigin origin;
 } given = {.sync = -1};
 
 static HaEtcd etcd;
@@ -189,7 +191,7 @@ read_patroni(HaFault *fault)
 static bool
 become_owner(Plan *plan, HaFault *fault)
 {
-	return ha_server_prepare(&given.places, given.service, fault) &&
+	return (given.origin.is_recovered || ha_server_prepare(&given.places, given.service, fault)) &&
 		ha_reach_become_with_key(&given.places, &plan->key, fault);
 }
 
@@ -264,8 +266,8 @@ read_given(Plan *plan, HaExit *code)
 		plan->wishes.setting[plan->wishes.setting_count++] = given.settings.item[i];
 	}
 	member->id = 1;
-	member->flags = HA_MEMBER_DATA;
-	member->priority = PRIORITY;
+	member->flags = HA_MEMBER_DATA | (given.origin.former.flags & HA_MEMBER_TAGS);
+	member->priority = given.origin.former.priority > 0 ? given.origin.former.priority : PRIORITY;
 	snprintf(member->name, sizeof(member->name), "%s", given.name);
 	plan->running.log = given.log;
 	plan->wishes.network = given.network;
@@ -481,7 +483,8 @@ check_settings(Plan *plan, HaFault *fault)
 						fault)) &&
 		ha_settings_check_last_start(local, &plan->wishes, uses_files_alone(plan), fault) &&
 		ha_settings_check(local, true, fault) && (given.no_tls || ha_settings_check_tls(local, fault)) &&
-		check_losses(plan, fault) && ha_settings_check_hooks(local, &plan->wishes, fault) &&
+		check_losses(plan, fault) &&
+		(given.origin.is_recovered || ha_settings_check_hooks(local, &plan->wishes, fault)) &&
 		(given.initdb || ha_settings_check_address(local, &plan->wishes, ha_command_teller(), fault));
 }
 
@@ -511,6 +514,7 @@ make_hard(Plan *plan, HaHard *hard, HaFault *fault)
 	if (!ha_mac_random(&hard->cluster, sizeof(hard->cluster)) ||
 		!ha_mac_random(&plan->member.incarnation, sizeof(plan->member.incarnation)))
 		return ha_fault(fault, NULL, "could not generate random numbers");
+	memcpy(hard->cluster.byte, given.origin.lineage, given.origin.lineage_bytes);
 	hard->system_id = plan->control.system_id;
 	hard->id = plan->member.id;
 	hard->incarnation = plan->member.incarnation;
@@ -609,6 +613,22 @@ stop_server(Plan *plan, HaFault *fault)
 				   "the server was not shut down cleanly")));
 }
 
+/* The settings of another machine may keep the server from starting here, so --set counts from the first step on. */
+static bool
+apply_wishes_first(const Plan *plan, HaFault *fault)
+{
+	for (int i = 0; given.restored && i < plan->wishes.setting_count; i++)
+	{
+		const char *setting = plan->wishes.setting[i];
+		HaSpan name = {setting, (int) strcspn(setting, "=")};
+
+		if (!ha_conf_is_include(name) &&
+			!ha_restored_set(&plan->local, ha_path("%.*s", name.length, setting).text, setting + name.length + 1, fault))
+			return false;
+	}
+	return true;
+}
+
 /* The settings are gathered first, so that the checks see what the member will have. */
 static bool
 convert(Plan *plan, HaFault *fault)
@@ -630,7 +650,8 @@ convert(Plan *plan, HaFault *fault)
 		ha_standbys_find(&plan->standbys, local);
 	plan->wishes.moves_command_line = given.restart && plan->running.port != 0 && !by_patroni &&
 		!ha_server_is_managed();
-	ok = ha_settings_gather(local, plan->wishes.moves_command_line, given.dry_run, ha_command_teller(), fault) &&
+	ok = apply_wishes_first(plan, fault) &&
+		ha_settings_gather(local, plan->wishes.moves_command_line, given.dry_run, ha_command_teller(), fault) &&
 		check_settings(plan, fault) &&
 		(!by_patroni || ha_takeover_check(&takeover, local, &plan->control, plan->etcd_settings, fault)) &&
 		(given.dry_run ||
@@ -715,7 +736,7 @@ tell_settings(const Plan *plan)
 	HaFault ignored;
 
 	ha_settings_tell_overridden(local, &plan->wishes, ha_command_teller());
-	if (!given.initdb)
+	if (!given.initdb && !given.origin.is_recovered)
 		tell_unchecked_archive(plan);
 	if (plan->slots_unlimited &&
 		ha_pgdata_setting_number(local->programs, local->config, "max_slot_wal_keep_size", &limit_mb, &ignored) &&
@@ -723,14 +744,14 @@ tell_settings(const Plan *plan)
 		ha_command_say("max_slot_wal_keep_size is now %ld MB: any replication slot that falls further behind is "
 					   "invalidated, including your own slots",
 					   limit_mb);
-	if (altered != NULL && strstr(altered, HA_SETTINGS_NO_ARCHIVE) != NULL)
+	if (altered != NULL && !given.origin.is_recovered && strstr(altered, HA_SETTINGS_NO_ARCHIVE) != NULL)
 		ha_command_say("archive_mode is off in postgresql.auto.conf, as in every copy of a member; configure a "
 					   "separate archive for this cluster (archive_command or pg_haops.archive_command, and "
 					   "restore_command) before you turn archive_mode on");
 	if (altered != NULL && strstr(altered, HA_SETTINGS_NO_SUBSCRIBER) != NULL)
 		ha_command_say("subscriptions are disabled in postgresql.auto.conf; to enable them, run ALTER SYSTEM RESET "
 					   "max_logical_replication_workers, and restart the server");
-	if (given.sync > 0 && plan->standbys.count > 0)
+	if (given.sync > 0 && (plan->standbys.count > 0 || given.restored))
 		ha_command_say("commits are not synchronous until the first standby has joined");
 	if (count_unlogged(local->data, false) > 0)
 		ha_command_say(HA_UNLOGGED_WARNING);
@@ -814,14 +835,16 @@ ha_cmd_create(int argc, char **argv)
 		ha_command_say("start the server as usual; it will accept writes as soon as it becomes the leader");
 	if (given.start && !given.service)
 		ha_server_tell_unmanaged(&plan.local);
-	ha_command_say("to add views and alerts, run CREATE EXTENSION pg_haops");
+	if (!given.restored)
+		ha_command_say("to add views and alerts, run CREATE EXTENSION pg_haops");
 	tell_commands(&plan);
 	return HA_EXIT_OK;
 }
 
 int
-ha_cmd_create_restored(int argc, char **argv)
+ha_cmd_create_restored(const HaCreateOrigin *origin, int argc, char **argv)
 {
+	given.origin = *origin;
 	given.restored = true;
 	return ha_cmd_create(argc, argv);
 }

@@ -24,7 +24,8 @@ static const HaOption options[] = {
 	 0, 0},
 	{"name", HA_OPTION_TEXT, &given.name, "NAME",
 	 "the member's name: up to 31 letters, digits, - or _;\ndefault: the host name", 0, 0},
-	{"key", HA_OPTION_TEXT, &given.places.key, "FILE", "the cluster's key file; copied into the state directory", 0, 0},
+	{"key", HA_OPTION_TEXT, &given.places.key, "FILE",
+	 "the cluster's key file, or - for standard input;\ncopied into the state directory", 0, 0},
 	{"through", HA_OPTION_TEXT, &given.through, "HOST[:PORT]", "peer address of any member; default port: 7432", 0, 0},
 	{"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]",
 	 "address of PostgreSQL for clients and members;\n"

@@ -52,8 +52,8 @@ static const HaOption known[] = {{"data", HA_OPTION_TEXT, &given.state, "DIR",
 								 {"name", HA_OPTION_TEXT, &given.name, "NAME",
 								  "the witness's member name; default: the host name", 0, 0},
 								 {"key", HA_OPTION_TEXT, &given.key, "FILE",
-								  "the cluster's key file; the witness stores only its\n"
-								  "own key, not the cluster key",
+								  "the cluster's key file, or - for standard input;\n"
+								  "the witness stores only its own key",
 								  0, 0},
 								 {"through", HA_OPTION_TEXT, &given.join, "HOST[:PORT]",
 								  "peer address of any data node; default port: 7432", 0, 0},
@@ -199,7 +199,8 @@ install_service(const HaCommand *asked_by)
 		return ha_command_misuse(asked_by, "--through and --key are required");
 	given.key = is_new ? given.key : NULL;
 	given.read = is_new ? &key : NULL;
-	key_is_owners = is_new && ha_key_read(given.key, &key) == HA_KEY_OWNER;
+	key_is_owners = is_new && strcmp(given.key, HA_KEY_STANDARD_INPUT) != 0 &&
+		ha_key_read(given.key, &key) == HA_KEY_OWNER;
 	if (!ha_unit_check_manager(&fault) || !ha_unit_describe_witness(&unit, arguments, &fault) ||
 		(is_new && !key_is_owners && !ha_local_read_key(given.key, &key, &fault)) ||
 		!ha_program_make_directory(&unit, is_usual ? HA_WITNESS_HOME : given.state, &fault))

@@ -20,6 +20,7 @@
 #include "settings/setup.h"
 #include "settings/sockets.h"
 #include "rejoin/clone/suitable.h"
+#include "pgtools/pure/saved_config.h"
 #include "pgtools/waldump.h"
 #include "common/files.h"
 #include "common/mac.h"
@@ -223,6 +224,24 @@ usual_port(const HaLocalPlaces *places, long port, const HaMember *leader)
 	return (uint16_t) port;
 }
 
+/* A cluster that was recovered from a backup remembers the members of the lost one. */
+static void
+resume_former_place(HaJoin *join, const HaMember *leader)
+{
+	static const char sql[] = "SELECT encode(pg_read_binary_file('" HA_SAVED_FORMER_FILE "', 0, 8000, true), 'escape')";
+	char lines[8192];
+	HaMember former;
+
+	if (!ha_pgconn_value(ha_member_target(&join->contact.key, leader), HA_SQL(sql), lines, sizeof(lines),
+						 &(HaFault){0}) ||
+		!ha_saved_find_member(lines, join->member.name, &former) || (former.flags & HA_MEMBER_DATA) == 0)
+		return;
+	join->member.priority = former.priority;
+	join->member.flags |= former.flags & (HA_MEMBER_TAGS | HA_MEMBER_NO_VOTE);
+	ha_command_say("%s gets priority %u and the tags that it had before the cluster was recovered", former.name,
+				   former.priority);
+}
+
 static bool
 check_config(HaJoin *join, HaFault *fault)
 {
@@ -248,6 +267,8 @@ check_config(HaJoin *join, HaFault *fault)
 		join->given->dead != NULL				  ? join->dead.priority :
 													PRIORITY;
 	member->flags |= join->dead.flags;
+	if (join->given->priority < 0 && join->given->dead == NULL)
+		resume_former_place(join, leader);
 	if ((member->flags & HA_MEMBER_NO_VOTE) && strverscmp(join->leader.software, "1.1") < 0)
 		return ha_fault(fault, NULL, "%s", ha_answer_text(HA_ANSWER_TOO_OLD));
 	return ha_newcomer_is_unique(&join->leader.config, member, join->dead.id, fault);

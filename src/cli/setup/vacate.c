@@ -35,21 +35,24 @@ bool
 ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, bool wal_placed, HaFault *fault)
 {
 	const char *data = vacated->data.text;
+	const char *step = vacated->for_restore ? "restore" : "join";
 	HaPath kept;
 	pid_t pid;
 
 	if (!holds_server(places->data) || realpath(places->data, vacated->data.text) == NULL)
 		return true;
-	kept = ha_path("%s.before-join", data);
+	kept = ha_path("%s.before-%s", data, step);
 	if (geteuid() == 0)
 		return ha_fault(fault, NULL, "\"%s\" is not owned by a user that can run PostgreSQL", data);
 	if (ha_files_exists(kept.text))
 		return ha_fault(fault,
-						"move or remove that directory; but if the earlier join was interrupted, keep that "
-						"directory and empty the data directory instead",
-						"\"%s\" already exists, and contains the data directory that an earlier join replaced",
-						kept.text);
-	if (ha_local_is_of_member(data, ha_path("%s/postgresql.conf", data).text))
+						ha_path("move or remove that directory; but if the earlier %s was interrupted, keep that "
+								"directory and empty the data directory instead",
+								step)
+							.text,
+						"\"%s\" already exists, and contains the data directory that an earlier %s replaced", kept.text,
+						step);
+	if (!vacated->for_restore && ha_local_is_of_member(data, ha_path("%s/postgresql.conf", data).text))
 		return ha_fault(fault,
 						"if the member was removed from its cluster, run pg_haops uninstall first; otherwise run "
 						"pg_haops rejoin --clone to copy the leader again",
@@ -67,7 +70,7 @@ ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, bool wal_placed, HaFa
 	if (ha_pgdata_in_use(data, &pid) && !(vacated->stopped = ha_server_stop(fault)))
 		return false;
 	if (rename(data, kept.text) != 0)
-		return ha_fault(fault, "empty the directory manually, then join without --replace",
+		return ha_fault(fault, "empty the directory manually, then run the command without --replace",
 						"could not rename \"%s\": %s", data, strerror(errno));
 	vacated->kept = kept;
 	ha_command_say("moved the existing data directory to \"%s\"", kept.text);

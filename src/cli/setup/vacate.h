@@ -11,6 +11,7 @@
 
 typedef struct HaVacated
 {
+	bool for_restore; /* The directory gets another ending, and may be that of a lost cluster's member. */
 	HaPath data;
 	HaPath kept; /* empty = nothing was moved */
 	bool stopped;

@@ -45,7 +45,8 @@ static struct
 
 static const HaOption options[] =
 	{{"dir", HA_OPTION_TEXT, &order.directory, "DIR", "the repository; created if missing", 0, 0},
-	 {"key", HA_OPTION_TEXT, &order.key_file, "FILE", "file with the output of pg_haops backup-key", 0, 0},
+	 {"key", HA_OPTION_TEXT, &order.key_file, "FILE",
+	  "file with the output of pg_haops backup-key;\nwith --service also - for standard input", 0, 0},
 	 {"through", HA_OPTION_TEXT, &given.join, "HOST[:PORT]",
 	  "address of any member's PostgreSQL;\nneeded at the first start", 0, 0},
 	 {"at", HA_OPTION_TEXT, &order.at, "'DAY HH:MM'", "when the schedule begins (Sun 01:00)", 0, 0},
@@ -144,6 +145,18 @@ read_order(void)
 static char *key_text;
 static size_t key_bytes;
 
+static char *
+read_key(const char *path)
+{
+	char *text;
+
+	if (strcmp(path, HA_KEY_STANDARD_INPUT) != 0)
+		return ha_files_read(path, HA_LOGIN_BACKUP_KEY_SIZE, &key_bytes);
+	text = calloc(HA_LOGIN_BACKUP_KEY_SIZE + 1, 1);
+	key_bytes = text != NULL ? fread(text, 1, HA_LOGIN_BACKUP_KEY_SIZE, stdin) : 0;
+	return text;
+}
+
 /* A key that the cluster refuses must not replace the one with which the service runs. */
 static bool
 prepare_service(HaFault *fault)
@@ -190,7 +203,7 @@ install_service(void)
 	ha_command_words(&command, arguments);
 	if (!ha_unit_check_manager(&fault) || !ha_unit_describe_backup_server(&unit, arguments, &fault))
 		return ha_command_fail(&command, &fault);
-	key_text = ha_files_read(key_file, HA_LOGIN_BACKUP_KEY_SIZE, &key_bytes);
+	key_text = read_key(key_file);
 	if (key_text == NULL)
 		ha_fault(&fault, "run pg_haops backup-key on a member, and save its output in that file",
 				 "could not read the key file \"%s\": %s", key_file, strerror(errno));

@@ -6,25 +6,26 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/commands.h"
-#include "cli/setup/cmd_create.h"
+#include "cli/machine.h"
 #include "cli/reach.h"
 #include "backup/drop_search.h"
+#include "cli/service/server.h"
+#include "cli/tools/restore_cluster.h"
+#include "cli/tools/restore_remote.h"
 #include "backup/restore.h"
-#include "peer/address.h"
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/moment.h"
 #include "common/private.h"
-#include "common/socket.h"
 #include "cli/tools/stanza_options.h"
 
 /* Bytes a second, until a drill has measured them. */
 #define COPY_RATE 150e6
 #define REPLAY_RATE 40e6
-#define CREATE_ARGUMENTS_MAX 96
 
 static struct
 {
@@ -34,15 +35,12 @@ static struct
 	const char *tablespaces;
 	const char *table;
 	const char *database;
-	const char *name;
-	const char *cluster;
-	const char *address;
-	const char *peer;
 	const char *programs;
 	const char *aside;
 	HaOptionList locations;
 	bool as_cluster;
 	bool before_drop;
+	bool recover_cluster;
 	bool dry_run;
 	HaStanzaOptions stanza;
 } given;
@@ -51,14 +49,22 @@ static HaRepository repository;
 static HaRestore restore;
 static HaTableDrop drop;
 static int scratch_lock = -1;
+static HaRestoreCluster cluster = {.vacated.for_restore = true};
+static HaPath temporary_repository;
 
 static const HaOption options[] =
-	{{"dir", HA_OPTION_TEXT, &given.directory, "DIR", "the repository", 0, 0},
+	{{"dir", HA_OPTION_TEXT, &given.directory, "DIR",
+	  "the repository; with --recover-cluster also\n"
+	  "HOST:DIR, which is read through ssh",
+	  0, 0},
 	 {"to", HA_OPTION_TEXT, &given.to, "TARGET",
 	  "latest, a time such as '2026-12-24 18:30:00+08', an\n"
 	  "LSN, or the name of a restore point or backup",
 	  0, 0},
-	 {"data", HA_OPTION_TEXT, &given.data, "DIR", "the new data directory; must be empty if it exists", 0, 0},
+	 {"data", HA_OPTION_TEXT, &given.data, "DIR",
+	  "the new data directory; must be empty if it exists;\n"
+	  "- writes the backup and its WAL as a tar archive",
+	  0, 0},
 	 {"tablespaces", HA_OPTION_TEXT, &given.tablespaces, "DIR", "directory for tablespaces (DIR.tablespaces)", 0, 0},
 	 {"location", HA_OPTION_LIST, &given.locations, "DIR", "allow WAL replay to create a tablespace in DIR", 0, 0},
 	 {"aside", HA_OPTION_TEXT, &given.aside, "NAME", "use the WAL that was set aside in aside/NAME", 0, 0},
@@ -70,10 +76,18 @@ static const HaOption options[] =
 	 {"database", HA_OPTION_TEXT, &given.database, "NAME", "the table's database, if the name is ambiguous", 0, 0},
 	 {"as-cluster", HA_OPTION_FLAG, &given.as_cluster, NULL,
 	  "start the server as the first member of a new cluster;\nmore options of create may follow --", 0, 0},
-	 {"name", HA_OPTION_TEXT, &given.name, "NAME", "the new member's name", 0, 0},
-	 {"address", HA_OPTION_TEXT, &given.address, "HOST[:PORT]", "the new member's PostgreSQL address", 0, 0},
-	 {"peer", HA_OPTION_TEXT, &given.peer, "HOST:PORT", "address for messages between members", 0, 0},
-	 {"cluster", HA_OPTION_TEXT, &given.cluster, "NAME", "the new cluster's name (that of the old one)", 0, 0},
+	 {"recover-cluster", HA_OPTION_FLAG, &given.recover_cluster, NULL,
+	  "all members are lost: make this machine's server\n"
+	  "the leader, with the cluster's configuration",
+	  0, 0},
+	 {"replace", HA_OPTION_FLAG, &cluster.replace, NULL,
+	  "with --recover-cluster: move an existing data\ndirectory to DIR.before-restore", 0, 0},
+	 {"service", HA_OPTION_FLAG, &cluster.service, NULL,
+	  "with --recover-cluster: let systemd start the server\nnow, at boot, and after a crash; requires root", 0, 0},
+	 {"name", HA_OPTION_TEXT, &cluster.name, "NAME", "the new member's name", 0, 0},
+	 {"address", HA_OPTION_TEXT, &cluster.address, "HOST[:PORT]", "the new member's PostgreSQL address", 0, 0},
+	 {"peer", HA_OPTION_TEXT, &cluster.peer, "HOST:PORT", "address for messages between members", 0, 0},
+	 {"cluster", HA_OPTION_TEXT, &cluster.cluster, "NAME", "the new cluster's name (that of the old one)", 0, 0},
 	 {"preload", HA_OPTION_TEXT, &restore.preload, "LIBRARIES", "libraries that the recovery needs (none)", 0, 0},
 	 HA_STANZA_OPTIONS(given.stanza),
 	 HA_TIMELINE_OPTION(given.stanza),
@@ -85,35 +99,60 @@ static const HaCommand command = {"restore", "--dir DIR --to TARGET --data DIR [
 								  "was reached. The original cluster is not changed, and does not need to exist.",
 								  options, true};
 
-/* What create would refuse must not be found out after hours. */
 static bool
-check_given(bool operands)
+sends_archive(void)
 {
-	bool member = given.name != NULL || given.address != NULL || given.peer != NULL || given.cluster != NULL ||
-		operands;
+	return given.data != NULL && strcmp(given.data, "-") == 0;
+}
+
+/* Returns what is wrong with the options for a cluster. What create would refuse must not be found out after hours. */
+static const char *
+cluster_misuse(void)
+{
+	bool member = cluster.name != NULL || cluster.address != NULL || cluster.peer != NULL || cluster.cluster != NULL ||
+		cluster.more_count > 0;
+	bool is_remote = given.directory != NULL && ha_remote_is_named(given.directory);
+
+	if (given.as_cluster + given.recover_cluster + (given.table != NULL) + sends_archive() > 1)
+		return "only one of --as-cluster, --recover-cluster, --table and --data - can be used";
+	if (given.as_cluster && (cluster.name == NULL || cluster.address == NULL || cluster.peer == NULL))
+		return "--as-cluster needs --name, --address and --peer";
+	if (!given.as_cluster && !given.recover_cluster && member)
+		return "--name, --address, --peer, --cluster and options after -- require --as-cluster or --recover-cluster";
+	if (!given.recover_cluster && (cluster.replace || cluster.service || is_remote))
+		return "--replace, --service and a repository on another machine require --recover-cluster";
+	if (is_remote && (given.stanza.name != NULL || given.aside != NULL))
+		return "--stanza and --aside cannot be used with a repository on another machine";
+	if (sends_archive() && (given.aside != NULL || isatty(STDOUT_FILENO)))
+		return "--data - writes a tar archive, and cannot be used with --aside or with a terminal";
+	if ((cluster.name != NULL && !ha_name_valid(cluster.name)) ||
+		(cluster.cluster != NULL && !ha_name_valid(cluster.cluster)))
+		return "--name and --cluster must have 1 to 31 letters, digits, - or _, and must not begin with -";
+	return NULL;
+}
+
+static bool
+check_given(void)
+{
 	char host[HA_HOST_SIZE];
 	uint16_t port;
 
 	if (given.before_drop && (given.table == NULL || given.directory == NULL))
 		ha_command_misuse(&command, "--before-drop needs --dir and --table");
-	else if (given.directory == NULL || (given.to == NULL && !given.before_drop) ||
-			 (given.data == NULL && !given.dry_run && given.table == NULL))
+	else if (given.recover_cluster && (given.to == NULL || (given.directory == NULL && given.stanza.name == NULL)))
+		ha_command_misuse(&command, "--recover-cluster needs --to, and --dir or --stanza");
+	else if (!given.recover_cluster &&
+			 (given.directory == NULL || (given.to == NULL && !given.before_drop) ||
+			  (given.data == NULL && !given.dry_run && given.table == NULL)))
 		ha_command_misuse(&command, "--dir, --to and --data are required");
-	else if (given.as_cluster && (given.name == NULL || given.address == NULL || given.peer == NULL))
-		ha_command_misuse(&command, "--as-cluster needs --name, --address and --peer");
-	else if (!given.as_cluster && member)
-		ha_command_misuse(&command, "--name, --address, --peer, --cluster and options after -- require --as-cluster");
-	else if ((given.as_cluster && given.table != NULL) || (given.database != NULL && given.table == NULL))
-		ha_command_misuse(&command, "--database requires --table, and --table cannot be used with --as-cluster");
-	else if (given.as_cluster &&
-			 (!ha_name_valid(given.name) || (given.cluster != NULL && !ha_name_valid(given.cluster))))
-		ha_command_misuse(&command,
-						  "--name and --cluster must have 1 to 31 letters, digits, - or _, and must not "
-						  "begin with -");
+	else if (given.database != NULL && given.table == NULL)
+		ha_command_misuse(&command, "--database requires --table");
+	else if (cluster_misuse() != NULL)
+		ha_command_misuse(&command, "%s", cluster_misuse());
 	else
-		return !given.as_cluster ||
-			(ha_reach_address(&command, "peer", given.peer, 0, host, &port) &&
-			 ha_reach_address(&command, "address", given.address, 1, host, &port));
+		return (cluster.peer == NULL ||
+				ha_reach_address(&command, "peer", cluster.peer, given.recover_cluster, host, &port)) &&
+			(cluster.address == NULL || ha_reach_address(&command, "address", cluster.address, 1, host, &port));
 	return false;
 }
 
@@ -186,51 +225,80 @@ claim_places(HaFault *fault)
 	return is_free(restore.tablespaces.text, fault) && ha_private_may_claim(restore.tablespaces.text, fault);
 }
 
-/* ---- A new cluster ---- */
+/* ---- The machine of a lost cluster ---- */
 
+/* A repository that is only needed for this restore lies beside the data directory, so that files can be linked. */
 static bool
-is_here(const char *address, HaFault *fault)
+make_temporary_repository(HaFault *fault)
 {
-	char host[HA_HOST_SIZE];
-	uint16_t port = 1;
+	HaPath beside = ha_path("%s.repository.XXXXXX", ha_machine_absolute(given.data).text);
+	HaPath parent = beside;
 
-	return !ha_address_split(address, host, &port) || !ha_address_is_foreign(host, 0) ||
-		ha_fault(fault, "specify addresses of this machine, because the new member will run on it",
-				 "%s is not an address of this machine", host);
+	*strrchr(parent.text, '/') = '\0';
+	if ((parent.text[0] != '\0' && !ha_files_make_directory(parent.text, 0755)) || mkdtemp(beside.text) == NULL)
+		return ha_fault(fault, "let the server's user write to that directory",
+						"could not create a temporary directory in \"%s\": %s", parent.text, strerror(errno));
+	temporary_repository = beside;
+	given.directory = temporary_repository.text;
+	return true;
 }
 
-static int
-create_cluster(int count, char **more)
+/* The data directory is a file system of its own on many servers, and links cannot lead into that. */
+static bool
+is_on_same_volume(const char *one, const char *other)
 {
-	const char *argv[CREATE_ARGUMENTS_MAX] = {"create",
-											  "--data",
-											  restore.data.text,
-											  "--name",
-											  given.name,
-											  "--address",
-											  given.address,
-											  "--peer",
-											  given.peer,
-											  "--programs",
-											  repository.programs,
-											  "--cluster",
-											  given.cluster != NULL ? given.cluster : repository.name,
-											  "--start"};
-	int used = 14;
-	int code;
+	struct stat first;
+	struct stat second;
 
-	for (int i = 0; i < count && used < CREATE_ARGUMENTS_MAX - 1; i++)
-		argv[used++] = more[i];
-	code = ha_cmd_create_restored(used, (char **) argv);
-	if (code != HA_EXIT_OK)
-		ha_command_say(ha_files_exists(ha_path("%s/" HA_LOCAL_FOLDER, restore.data.text).text) ?
-						   "the restore is complete and the cluster was created; check it with pg_haops status "
-						   "--data DIR" :
-						   "the restore is complete, but the cluster was not created; continue with pg_haops "
-						   "create --data DIR");
-	else
-		ha_command_say("the new cluster has a new key, and needs a backup server with a new directory");
-	return code;
+	return !ha_files_is_apart(one) && stat(one, &first) == 0 && stat(other, &second) == 0 &&
+		first.st_dev == second.st_dev;
+}
+
+/* Root becomes the server's owner here. A dry run of another machine's repository leaves given.directory NULL. */
+static bool
+prepare_machine(const HaTarget *target, HaFault *fault)
+{
+	static HaPath directory;
+	bool is_remote = given.directory != NULL && ha_remote_is_named(given.directory);
+	HaRemote remote;
+
+	if (given.directory != NULL && !is_remote)
+	{
+		directory = ha_machine_absolute(given.directory);
+		given.directory = directory.text;
+	}
+	if (!ha_server_prepare(&cluster.places, cluster.service, fault) ||
+		(is_remote && !ha_remote_begin(&remote, given.directory, target, given.dry_run, fault)) ||
+		!ha_machine_become_owner(&cluster.places, fault) || !ha_restore_cluster_check(&cluster, restore.use, fault))
+		return false;
+	given.data = cluster.places.data;
+	given.programs = cluster.places.programs;
+	restore.config = cluster.places.config;
+	if (is_remote && given.dry_run)
+	{
+		given.directory = NULL;
+		return ha_remote_receive(&remote, NULL, fault);
+	}
+	return (given.directory != NULL && !is_remote) ||
+		(make_temporary_repository(fault) && (!is_remote || ha_remote_receive(&remote, given.directory, fault)));
+}
+
+/* A pgBackRest backup can be read only after it is copied, so the check is repeated then. */
+static bool
+check_members_lost(const HaPlan *plan, bool is_copied, HaFault *fault)
+{
+	return !given.recover_cluster ||
+		ha_restore_cluster_check_lost(
+			plan, is_copied ? restore.data.text : ha_repository_path(&repository, "base/%s", plan->backup->id).text,
+			fault);
+}
+
+/* The server that was here stays away while an older backup is tried. */
+static bool
+make_room(HaFault *fault)
+{
+	return !cluster.replace || cluster.vacated.kept.text[0] != '\0' ||
+		ha_vacate(&cluster.vacated, &cluster.places, true, fault);
 }
 
 /* ---- All of it ---- */
@@ -244,12 +312,21 @@ carry_out(HaPlan *plan, HaFault *fault)
 
 	restore.plan = plan;
 	restore.locations = given.locations.count < HA_OPTION_LIST_MAX ? given.locations.item : NULL;
-	if (!claim_places(fault))
+	if (!make_room(fault) || !claim_places(fault))
 		return false;
-	ok = ha_restore_run(&restore, fault);
+	restore.takes_files = temporary_repository.text[0] != '\0' && !ha_repository_has_stanza(&repository) &&
+		is_on_same_volume(restore.data.text, temporary_repository.text);
+	ok = ha_restore_run(&restore, fault) && check_members_lost(plan, true, fault);
 	if (ok)
 		ha_command_say("recovery ended at " HA_LSN_FORMAT ", as expected, after %s", HA_LSN_ARGS(restore.reached_lsn),
 					   ha_moment_length(ha_clock_now().mono_us - began_us).text);
+	if (ok && given.recover_cluster)
+	{
+		/* The configuration files change next, so the server that was here cannot come back any more. */
+		cluster.vacated = (HaVacated){0};
+		return ha_restore_finish(&restore, fault) ||
+			ha_fault_prefix(fault, "the data is restored, but its configuration needs repair before pg_haops create: ");
+	}
 	ok = ok &&
 		(given.table != NULL ?
 			 ha_restore_print_table(&restore, given.table, given.database, given.before_drop ? &drop : NULL, fault) :
@@ -297,7 +374,8 @@ plan_and_restore(HaCatalog *catalog, const HaTarget *target, HaFault *fault)
 
 		if (ok)
 			tell_plan(&plan);
-		ok = ok && (given.dry_run || carry_out(&plan, fault));
+		ok = ok && check_members_lost(&plan, false, fault) &&
+			(given.dry_run || (sends_archive() ? ha_remote_send : carry_out)(&plan, fault));
 		ha_plan_close(&plan);
 		if (ok || plan.damaged == NULL)
 			return ok || (ha_process_interrupted() && ha_fault(fault, NULL, "interrupted"));
@@ -330,42 +408,82 @@ prepare_table(const HaCatalog *catalog, HaTarget *target, HaFault *fault)
 	return scratch_lock >= 0;
 }
 
+static bool
+open_and_restore(HaTarget *target, HaFault *fault)
+{
+	HaCatalog catalog = {0};
+	int lock;
+	bool ok;
+
+	if (!ha_pgbackrest_open(&repository, given.directory, &given.stanza, given.programs, ha_command_teller(), fault) ||
+		!ha_repository_look_aside(&repository, given.aside, fault) ||
+		!ha_repository_find_programs(&repository, given.programs, fault))
+		return false;
+	if (sends_archive() && ha_repository_has_stanza(&repository))
+		return ha_fault(fault, "on the machine to be restored, specify --stanza instead of --dir",
+						"the backups of \"%s\" are in pgBackRest's stanza %s", given.directory, repository.stanza.name);
+	lock = ha_repository_lock(&repository, HA_LOCK_READ, HA_DAY_US);
+	ok = ha_catalog_open(&catalog, &repository, fault) &&
+		(given.table == NULL || prepare_table(&catalog, target, fault)) && plan_and_restore(&catalog, target, fault);
+	ha_restore_scratch_close(&repository, scratch_lock);
+	ha_catalog_close(&catalog);
+	close(lock);
+	return ok;
+}
+
+/* Root becomes the owner of the repository if the result goes to standard output. */
+static bool
+prepare(const HaTarget *target, HaFault *fault)
+{
+	bool only_prints = sends_archive() || (given.table != NULL && given.data == NULL);
+	const struct passwd *owner = only_prints && geteuid() == 0 && ha_files_exists(given.directory) ?
+		ha_machine_owner(given.directory) :
+		NULL;
+
+	if (given.recover_cluster)
+		return prepare_machine(target, fault);
+	if (only_prints)
+		return owner == NULL || ha_machine_become(owner, fault);
+	return (given.data == NULL || is_free(given.data, fault)) && ha_restore_cluster_check(&cluster, restore.use, fault);
+}
+
 int
 ha_cmd_restore(int argc, char **argv)
 {
 	HaFault fault = {.text = ""};
-	HaCatalog catalog = {0};
 	HaTarget target = {0};
 	HaExit code;
 	int operand;
-	int lock = -1;
 	bool ok;
 
 	if (!ha_command_read(&command, argc, argv, &operand, &code))
 		return code;
-	if (!check_given(operand < argc))
+	cluster.more_count = argc - operand;
+	cluster.more = argv + operand;
+	cluster.places = (HaLocalPlaces){.data = given.data, .programs = given.programs};
+	restore.use = given.recover_cluster ? HA_RESTORE_LOST_CLUSTER :
+		given.as_cluster				? HA_RESTORE_NEW_CLUSTER :
+										  HA_RESTORE_COPY;
+	if (!check_given())
 		return HA_EXIT_USAGE;
 	if (given.to != NULL && !ha_target_parse(given.to, &target, &fault))
 		return ha_command_misuse(&command, "--to: %s; %s", fault.text, fault.hint);
+	if (given.recover_cluster && !ha_reach_locate(&cluster.places, &command, &code))
+		return code;
 	ha_process_catch_signals();
-	ok = (given.data == NULL || is_free(given.data, &fault)) &&
-		(!given.as_cluster || operand < argc /* they may set others to listen on */ ||
-		 (is_here(given.address, &fault) && is_here(given.peer, &fault))) &&
-		ha_pgbackrest_open(&repository, given.directory, &given.stanza, given.programs, ha_command_teller(), &fault) &&
-		ha_repository_look_aside(&repository, given.aside, &fault) &&
-		ha_repository_find_programs(&repository, given.programs, &fault);
-	if (ok)
-		lock = ha_repository_lock(&repository, HA_LOCK_READ, HA_DAY_US);
-	ok = ok && ha_catalog_open(&catalog, &repository, &fault) &&
-		(given.table == NULL || prepare_table(&catalog, &target, &fault)) &&
-		plan_and_restore(&catalog, &target, &fault);
-	ha_restore_scratch_close(&repository, scratch_lock);
-	ha_catalog_close(&catalog);
-	close(lock);
+	ok = prepare(&target, &fault) && (given.directory == NULL || open_and_restore(&target, &fault));
+	if (temporary_repository.text[0] != '\0')
+		(void) ha_files_remove_tree(temporary_repository.text);
 	if (!ok)
-		return ha_command_fail(&command, &fault);
-	if (given.dry_run || given.table != NULL)
+	{
+		code = ha_command_fail(&command, &fault);
+		ha_process_clear_interrupt();
+		ha_vacate_undo(&cluster.vacated);
+		return code;
+	}
+	if (given.dry_run || given.table != NULL || sends_archive())
 		return HA_EXIT_OK;
-	ha_command_say("\"%s\" is restored as a standalone server; it is stopped, and archive_mode is off", given.data);
-	return given.as_cluster ? create_cluster(argc - operand, argv + operand) : HA_EXIT_OK;
+	if (!given.recover_cluster)
+		ha_command_say("\"%s\" is restored as a standalone server; it is stopped, and archive_mode is off", given.data);
+	return restore.use != HA_RESTORE_COPY ? ha_restore_cluster_create(&cluster, &restore, &repository) : HA_EXIT_OK;
 }

@@ -46,6 +46,7 @@
 #include "runtime/server/guc_monitor.h"
 #include "notify/server/guc_sender.h"
 #include "settings/server/ledger_record.h"
+#include "settings/server/saved_record.h"
 #include "upgrade/server/legacy.h"
 #include "settings/server/logins.h"
 #include "replication/server/orders.h"
@@ -84,7 +85,8 @@ static const HaShmemPart *const shmem_parts[] = {
 };
 
 static const HaWalSubject *const wal_subjects[] = {
-	&ha_activity_wal_subject, &ha_ledger_wal_subject, &ha_slot_wal_subject, &ha_archive_progress_wal_subject, NULL,
+	&ha_activity_wal_subject, &ha_ledger_wal_subject, &ha_saved_wal_subject,
+	&ha_slot_wal_subject, &ha_archive_progress_wal_subject, NULL,
 };
 
 /* A base backup has the control file of a running primary, too; and so has one that has stopped for a switchover. */

@@ -1,6 +1,7 @@
 /*
  * wal_reader.c: see wal_reader.h.
  */
+#include "pgtools/pure/saved_config.h"
 #include "pgtools/pure/wal_reader.h"
 
 #define ALIGNED(bytes) (((bytes) + 7) & ~(uint64_t) 7)
@@ -200,6 +201,12 @@ describe(HaWalReader *reader, const Header *header, HaWalRecord *record)
 	{
 		record->kind = HA_WAL_SETTINGS;
 		record->name = (const char *) main_data(reader) + sizeof(HA_LEDGER_RECORD_HEAD);
+	}
+	else if (header->manager == MANAGER_XLOG && info == INFO_NOOP &&
+			 strcmp((const char *) main_data(reader), HA_SAVED_RECORD_HEAD) == 0)
+	{
+		record->kind = HA_WAL_SAVED_CONFIG;
+		record->name = (const char *) main_data(reader) + sizeof(HA_SAVED_RECORD_HEAD);
 	}
 	else if (header->manager == MANAGER_TABLESPACE && info == 0)
 	{

@@ -108,6 +108,22 @@ ha_shown_later(void)
 	return show_part(LATER_PLACES);
 }
 
+const char *
+ha_shown_altered(void)
+{
+	ConfigVariable *head = NULL;
+	ConfigVariable *tail = NULL;
+	StringInfoData text;
+
+	if (!ParseConfigFile(psprintf("%s/" PG_AUTOCONF_FILENAME, DataDir), false, NULL, 0, 0, DEBUG3, &head, &tail))
+		return FAULTY;
+	initStringInfo(&text);
+	appendStringInfoString(&text, FINE);
+	for (const ConfigVariable *line = head; line != NULL; line = line->next)
+		ha_configuration_add_setting(&text, line->name, line->value);
+	return text.data;
+}
+
 /* A word means something else when it begins with a quote: "all" is a name. So other quotes begin later. */
 static void
 add_token(StringInfo text, const AuthToken *token)

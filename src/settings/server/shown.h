@@ -30,6 +30,9 @@ extern const char *ha_shown_issuer(void);
 extern const char *ha_shown_places(void);
 extern const char *ha_shown_start(void);
 
+/* This function gives the settings of ALTER SYSTEM in the same form. No setting shows them. */
+extern const char *ha_shown_altered(void);
+
 /* What the files say of a setting, which a promotion reloads; else its present value. */
 extern const char *ha_shown_after_reload(const char *name);
 

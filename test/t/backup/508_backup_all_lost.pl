@@ -1,5 +1,5 @@
 # The leader's machine loses its network and its power while a client writes: how much of what was acknowledged is not
-# in the repository? Then the runbook for a cluster that is gone, as it is written.
+# in the repository? Then a separate cluster is made from the repository, and moves to that machine.
 use strict;
 use warnings;
 use Test::More;
@@ -56,10 +56,15 @@ $backup->stop;
 File::Path::remove_tree("$dir/n1");
 my $b1 = $cluster->add_node('b1');
 my $n1 = $cluster->node('n1');
-$cluster->run_ok('sh', '-ec', $_) for HaBackup::runbook('The data directory is gone', '/srv/backup' => $backup->dir,
-	'/srv/pg' => $dir, '--key key' => "--key $dir/b1/pg_haops/pgsql_tmp/key",
-	'10.0.0.9:5432' => "127.0.0.1:$b1->{port}", '10.0.0.9:7432' => "127.0.0.1:$b1->{peer}",
-	'10.0.0.1:5432' => '127.0.0.1:' . ($n1->{port} = HaOps::free_port()), '10.0.0.1:7432' => "127.0.0.1:$n1->{peer}");
+$n1->{port} = HaOps::free_port();
+$cluster->run_ok('sh', '-ec', <<"END");
+pg_haops restore --dir $dir/repository --to latest --data $dir/b1 --as-cluster --name b1 \\
+	--address 127.0.0.1:$b1->{port} --peer 127.0.0.1:$b1->{peer}
+pg_haops join --data $dir/n1 --name n1 --key $dir/b1/pg_haops/pgsql_tmp/key --through 127.0.0.1:$b1->{peer} \\
+	--address 127.0.0.1:$n1->{port} --peer 127.0.0.1:$n1->{peer} --start
+pg_haops switchover --data $dir/n1 --to n1
+pg_haops leave --data $dir/n1 --member b1
+END
 is($cluster->until_writable(60, 'n1'), 'n1', 'the production machine leads a new cluster');
 is($cluster->sql('n1', 'SELECT max(id) FROM t'), $last, 'with the rows');
 is($cluster->sql('n1', "SELECT string_agg(member, ',') FROM haops.cluster"), 'n1', 'and alone');

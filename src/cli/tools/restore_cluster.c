@@ -1,0 +1,259 @@
+/*
+ * restore_cluster.c: see restore_cluster.h.
+ */
+#include <errno.h>
+#include <netdb.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cli/command.h"
+#include "cli/setup/cmd_create.h"
+#include "cli/setup/defaults.h"
+#include "cli/tools/restore_cluster.h"
+#include "common/files.h"
+#include "common/private.h"
+#include "common/socket.h"
+#include "peer/address.h"
+#include "settings/bring.h"
+
+#define ARGUMENTS_MAX 96
+#define CONNECT_LIMIT_MS 3000
+
+/* ---- Checks ---- */
+
+static bool
+is_here(const char *address, HaFault *fault)
+{
+	char host[HA_HOST_SIZE];
+	uint16_t port = 1;
+
+	return address == NULL || !ha_address_split(address, host, &port) || !ha_address_is_foreign(host, 0) ||
+		ha_fault(fault, "specify addresses of this machine, because the new member will run on it",
+				 "%s is not an address of this machine", host);
+}
+
+static bool
+check_directories(const HaRestoreCluster *cluster, HaFault *fault)
+{
+	const HaLocalPlaces *places = &cluster->places;
+	bool holds_server = ha_files_exists(ha_path("%s/PG_VERSION", places->data).text);
+
+	if (holds_server && !cluster->replace)
+		return ha_fault(fault, "add --replace to move it to DIR.before-restore, or specify another directory with --data",
+						"\"%s\" already contains a server", places->data);
+	if (!holds_server && !ha_files_is_empty(places->data))
+		return ha_fault(fault, "specify a new or empty directory; a restore never overwrites files",
+						"cannot use directory \"%s\": %s", places->data, strerror(errno));
+	return places->config == NULL || (ha_private_is_ours(places->config, fault) && ha_bring_check(places, fault));
+}
+
+/* Further options of create may set other addresses to listen on. */
+bool
+ha_restore_cluster_check(const HaRestoreCluster *cluster, HaRestoreUse use, HaFault *fault)
+{
+	char host[HA_HOST_SIZE];
+
+	return (cluster->more_count > 0 || (is_here(cluster->address, fault) && is_here(cluster->peer, fault))) &&
+		(use != HA_RESTORE_LOST_CLUSTER ||
+		 (check_directories(cluster, fault) &&
+		  (cluster->address != NULL || cluster->peer != NULL || ha_defaults_only_host(host, fault))));
+}
+
+static bool
+accepts_connections(const char *host, uint16_t port)
+{
+	struct addrinfo *found = NULL;
+	bool accepts = false;
+
+	if (getaddrinfo(host, ha_path("%u", port).text, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found) != 0)
+		return false;
+	for (const struct addrinfo *one = found; one != NULL && !accepts; one = one->ai_next)
+	{
+		HaSocketAddress address = {.length = one->ai_addrlen};
+		struct pollfd wait = {.events = POLLOUT};
+
+		memcpy(&address.storage, one->ai_addr, one->ai_addrlen);
+		wait.fd = ha_socket_connect(&address);
+		if (wait.fd < 0)
+			continue;
+		accepts = poll(&wait, 1, CONNECT_LIMIT_MS) == 1 && ha_socket_error(wait.fd) == 0;
+		close(wait.fd);
+	}
+	freeaddrinfo(found);
+	return accepts;
+}
+
+/* The peer port is asked, because a new machine may run its package's server at a lost member's SQL address. */
+bool
+ha_restore_cluster_check_lost(const HaPlan *plan, const char *data, HaFault *fault)
+{
+	HaSaved saved;
+	HaMember member;
+	bool runs = false;
+
+	if (!ha_saved_read(&saved, plan->saved_config, data))
+		return true;
+	for (const char *lines = saved.part[HA_SAVED_MEMBERS]; !runs && ha_saved_next_member(&lines, &member);)
+		runs = (member.flags & HA_MEMBER_DATA) != 0 && accepts_connections(member.peer_host, member.peer_port);
+	ha_saved_free(&saved);
+	return !runs ||
+		ha_fault(fault,
+				 "if that member has its data, use pg_haops join or pg_haops failover --force instead of a restore; "
+				 "otherwise stop it, and keep it from starting again",
+				 "member %s of the old cluster is still running at %s port %u", member.name, member.peer_host,
+				 member.peer_port);
+}
+
+/* ---- Creating ---- */
+
+typedef struct Arguments
+{
+	const char *word[ARGUMENTS_MAX];
+	int count;
+} Arguments;
+
+static void
+add_word(Arguments *arguments, const char *word)
+{
+	if (arguments->count < ARGUMENTS_MAX - 1)
+		arguments->word[arguments->count++] = word;
+}
+
+/* An option among the further ones counts, and create takes none twice. */
+static void
+add_option(Arguments *arguments, const HaRestoreCluster *cluster, const char *option, const char *value)
+{
+	for (int i = 0; i < cluster->more_count; i++)
+	{
+		if (strcspn(cluster->more[i], "=") == strlen(option) && strncmp(cluster->more[i], option, strlen(option)) == 0)
+			return;
+	}
+	if (value == NULL || value[0] == '\0')
+		return;
+	add_word(arguments, option);
+	add_word(arguments, value);
+}
+
+/* Health checks keep their port. An address of the lost leader's machine becomes this member's. */
+static HaPath
+web_address(const HaRestoreCluster *cluster, const HaSaved *saved)
+{
+	HaPath address = ha_saved_setting(saved, "pg_haops.web_address");
+	const char *own = cluster->address != NULL ? cluster->address : cluster->peer;
+	char host[HA_HOST_SIZE];
+	uint16_t port = 0;
+
+	if (!ha_address_split(address.text, host, &port))
+		return (HaPath){""};
+	if (!ha_address_is_name(host) && !ha_address_is_foreign(host, 0))
+		return address;
+	if (!(own != NULL ? ha_address_split(own, host, &(uint16_t){1}) : ha_defaults_only_host(host, &(HaFault){0})))
+		return (HaPath){""};
+	return ha_path(strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, port);
+}
+
+static HaCreateOrigin
+origin_of(const HaRestoreCluster *cluster, const HaRestore *restore)
+{
+	const HaSaved *saved = &restore->saved;
+	HaCreateOrigin origin = {.is_recovered = restore->use == HA_RESTORE_LOST_CLUSTER};
+	HaPath id = ha_saved_fact(saved, "id");
+
+	if (!origin.is_recovered || saved->part[HA_SAVED_MEMBERS] == NULL)
+		return origin;
+	for (size_t i = 0; i < HA_SAVED_LINEAGE_BYTES && strlen(id.text) == 2 * sizeof(HaUuid); i++)
+		origin.lineage[origin.lineage_bytes++] = (uint8_t) strtoul(ha_path("%.2s", id.text + 2 * i).text, NULL, 16);
+	if (!ha_saved_find_member(saved->part[HA_SAVED_MEMBERS], cluster->name != NULL ? cluster->name : ha_defaults_name(),
+							  &origin.former))
+		origin.former = (HaMember){0};
+	return origin;
+}
+
+static void
+tell_what_remains(const HaSaved *saved)
+{
+	HaPath at_least = ha_saved_fact(saved, "at_least");
+	HaPath names = {""};
+	HaMember member;
+	bool had_etcd = false;
+
+	for (const char *lines = saved->part[HA_SAVED_MEMBERS]; lines != NULL && ha_saved_next_member(&lines, &member);)
+	{
+		had_etcd |= (member.flags & HA_MEMBER_ARBITER) != 0;
+		if ((member.flags & HA_MEMBER_DATA) != 0)
+			names = ha_path("%s%s%s", names.text, names.text[0] != '\0' ? ", " : "", member.name);
+	}
+	if (names.text[0] != '\0')
+		ha_command_say("a node that joins under its former name (%s) gets its former priority and tags", names.text);
+	if (strtol(at_least.text, NULL, 10) > 0)
+		ha_command_say("when the standbys have joined, run: pg_haops sync %s --at-least %s",
+					   ha_saved_fact(saved, "sync").text, at_least.text);
+	if (had_etcd)
+		ha_command_say("the old cluster used etcd as its arbiter; to use it again, run pg_haops consensus etcd");
+	ha_command_say("backups do not contain alert channels, logical replication slots or the scripts of hooks; "
+				   "set these up again");
+}
+
+static void
+tell_outcome(int code, const HaRestore *restore, const HaCreateOrigin *origin, const Arguments *arguments)
+{
+	HaPath words = {""};
+
+	for (int i = 0; i < arguments->count; i++)
+		words = ha_path("%s %s", words.text, ha_command_quoted(arguments->word[i]).text);
+	if (code != HA_EXIT_OK && ha_files_exists(ha_path("%s/" HA_LOCAL_FOLDER, restore->data.text).text))
+		ha_command_say("the restore is complete and the cluster was created; check it with pg_haops status --data DIR");
+	else if (code != HA_EXIT_OK)
+		ha_command_say("the restore is complete, but the cluster was not created; fix the cause, and continue with "
+					   "pg_haops%s",
+					   words.text);
+	else if (origin->lineage_bytes > 0)
+		ha_command_say("the cluster has a new key; start the backup server with a new key from pg_haops backup-key, "
+					   "and with --through");
+	else
+		ha_command_say("the new cluster has a new key, and needs a backup server with a new directory");
+	if (code == HA_EXIT_OK && origin->is_recovered)
+		tell_what_remains(&restore->saved);
+}
+
+int
+ha_restore_cluster_create(const HaRestoreCluster *cluster, const HaRestore *restore, const HaRepository *repository)
+{
+	const HaSaved *saved = &restore->saved;
+	const char *members = saved->part[HA_SAVED_MEMBERS];
+	HaCreateOrigin origin = origin_of(cluster, restore);
+	HaPath old_name = ha_saved_setting(saved, "cluster_name");
+	HaPath sync = ha_saved_fact(saved, "sync");
+	HaPath web = origin.is_recovered ? web_address(cluster, saved) : (HaPath){""};
+	Arguments arguments = {.word = {"create"}, .count = 1};
+	Arguments copy;
+	int code;
+
+	add_option(&arguments, cluster, "--data", restore->data.text);
+	add_option(&arguments, cluster, "--config", restore->config);
+	add_option(&arguments, cluster, "--name", cluster->name);
+	add_option(&arguments, cluster, "--address", cluster->address);
+	add_option(&arguments, cluster, "--peer", cluster->peer);
+	add_option(&arguments, cluster, "--programs", repository->programs);
+	add_option(&arguments, cluster, "--cluster",
+			   cluster->cluster != NULL			? cluster->cluster :
+				   ha_name_valid(old_name.text) ? old_name.text :
+												  repository->name);
+	add_option(&arguments, cluster, "--sync", sync.text);
+	add_option(&arguments, cluster, "--web", web.text);
+	add_word(&arguments, cluster->service ? "--service" : "--start");
+	if (members != NULL && strstr(saved->part[HA_SAVED_HBA], "hostssl replication " HA_LOGIN_ROLE) == NULL &&
+		strcmp(ha_saved_setting(saved, "ssl").text, "on") != 0)
+		add_word(&arguments, "--no-tls");
+	for (int i = 0; i < cluster->more_count; i++)
+		add_word(&arguments, cluster->more[i]);
+	if (origin.is_recovered && members != NULL &&
+		!ha_files_write_line(restore->data.text, HA_SAVED_FORMER_FILE, members))
+		ha_command_say("could not write " HA_SAVED_FORMER_FILE ", so specify --priority when the nodes join");
+	copy = arguments; /* Reading the options can reorder them. */
+	code = ha_cmd_create_restored(&origin, copy.count, (char **) copy.word);
+	tell_outcome(code, restore, &origin, &arguments);
+	return code;
+}
