@@ -24,7 +24,7 @@ typedef struct Walk
 	HaLsn named; /* end of the last restore point of that name; 0 = none */
 	int times;
 	char *settings; /* read, but not yet known to lie before the target */
-	char *pieces; /* The leader's configuration is put together here. */
+	char *pieces;	/* The leader's configuration is put together here. */
 	size_t pieces_length;
 } Walk;
 

@@ -80,10 +80,11 @@ write_backup_files(const HaRestore *restore, const HaLocal *local, HaFault *faul
 		ha_moment_text(plan->backup->started_us != 0 ? plan->backup->started_us : plan->backup->ended_us).text);
 	if (restore->config == NULL)
 		return write_missing(restore, fault);
-	ha_repository_say(plan->catalog->repository,
-					  "the backup has no saved configuration, so the server uses the files in \"%s\"; add your settings "
-					  "and pg_hba.conf lines there before other members join",
-					  local->config);
+	ha_repository_say(
+		plan->catalog->repository,
+		"the backup has no saved configuration, so the server uses the files in \"%s\"; add your settings "
+		"and pg_hba.conf lines there before other members join",
+		local->config);
 	return true;
 }
 

@@ -431,8 +431,7 @@ ha_scan_run(HaScan *scan, HaLsn from, HaFault *fault)
 			ha_fault(fault, NULL, best.bytes == NULL ? "out of memory" : "interrupted");
 		else if (!load_steady(scan, &reader, &best, fault))
 			break;
-		else if ((end = ha_wal_reader_read(&reader, best.bytes, best.file.partial, visit_record, &visit)) ==
-				 HA_WAL_END)
+		else if ((end = ha_wal_reader_read(&reader, best.bytes, best.file.partial, visit_record, &visit)) == HA_WAL_END)
 			end = judge_end(scan, reader.position, fault);
 		else if (end == HA_WAL_DAMAGED)
 			ha_fault_lasting(fault, NULL, "\"%s\" is damaged near %X/%X",

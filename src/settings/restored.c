@@ -68,7 +68,8 @@ setting(const Fit *fit, const char *name)
 	char value[HA_PGDATA_VALUE_SIZE];
 
 	return ha_path("%s",
-				   ha_pgdata_setting(fit->local->programs, fit->local->config, name, value, &(HaFault){0}) ? value : "");
+				   ha_pgdata_setting(fit->local->programs, fit->local->config, name, value, &(HaFault){0}) ? value :
+																											 "");
 }
 
 static bool
@@ -153,8 +154,9 @@ fit_certificate(const Fit *fit)
 		missing = setting(fit, "ssl_key_file");
 	if (!is_accessible(fit, missing, R_OK))
 	{
-		fit->teller.tell(fit->teller.self,
-						 ha_path("using a new self-signed certificate, because \"%s\" cannot be read", missing.text).text);
+		fit->teller
+			.tell(fit->teller.self,
+				  ha_path("using a new self-signed certificate, because \"%s\" cannot be read", missing.text).text);
 		if (!ha_certificate_make(fit->local->data, fit->fault) ||
 			!ha_restored_set(fit->local, "ssl_cert_file", HA_CERTIFICATE_KEY, fit->fault) ||
 			!ha_restored_set(fit->local, "ssl_key_file", HA_CERTIFICATE_KEY, fit->fault))

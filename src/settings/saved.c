@@ -114,7 +114,8 @@ write_rules(const HaSaved *saved, const HaLocal *local, HaSavedPart part, HaFaul
 	for (HaSpan line; text != NULL && ha_conf_next(&rest, &line);)
 	{
 		if (memmem(line.at, (size_t) line.length, HA_BRING_RESTORE_MAP, strlen(HA_BRING_RESTORE_MAP)) != NULL ||
-			(lacks_marks && memmem(line.at, (size_t) line.length, HA_SETTINGS_ROLES, strlen(HA_SETTINGS_ROLES)) != NULL))
+			(lacks_marks &&
+			 memmem(line.at, (size_t) line.length, HA_SETTINGS_ROLES, strlen(HA_SETTINGS_ROLES)) != NULL))
 			continue;
 		end = mempcpy(end, line.at, (size_t) line.length);
 		*end++ = '\n';

@@ -623,7 +623,8 @@ apply_wishes_first(const Plan *plan, HaFault *fault)
 		HaSpan name = {setting, (int) strcspn(setting, "=")};
 
 		if (!ha_conf_is_include(name) &&
-			!ha_restored_set(&plan->local, ha_path("%.*s", name.length, setting).text, setting + name.length + 1, fault))
+			!ha_restored_set(&plan->local, ha_path("%.*s", name.length, setting).text, setting + name.length + 1,
+							 fault))
 			return false;
 	}
 	return true;

@@ -288,9 +288,10 @@ static bool
 check_members_lost(const HaPlan *plan, bool is_copied, HaFault *fault)
 {
 	return !given.recover_cluster ||
-		ha_restore_cluster_check_lost(
-			plan, is_copied ? restore.data.text : ha_repository_path(&repository, "base/%s", plan->backup->id).text,
-			fault);
+		ha_restore_cluster_check_lost(plan,
+									  is_copied ? restore.data.text :
+												  ha_repository_path(&repository, "base/%s", plan->backup->id).text,
+									  fault);
 }
 
 /* The server that was here stays away while an older backup is tried. */

@@ -41,7 +41,8 @@ check_directories(const HaRestoreCluster *cluster, HaFault *fault)
 	bool holds_server = ha_files_exists(ha_path("%s/PG_VERSION", places->data).text);
 
 	if (holds_server && !cluster->replace)
-		return ha_fault(fault, "add --replace to move it to DIR.before-restore, or specify another directory with --data",
+		return ha_fault(fault,
+						"add --replace to move it to DIR.before-restore, or specify another directory with --data",
 						"\"%s\" already contains a server", places->data);
 	if (!holds_server && !ha_files_is_empty(places->data))
 		return ha_fault(fault, "specify a new or empty directory; a restore never overwrites files",

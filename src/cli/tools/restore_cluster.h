@@ -33,7 +33,7 @@ extern bool ha_restore_cluster_check(const HaRestoreCluster *cluster, HaRestoreU
 extern bool ha_restore_cluster_check_lost(const HaPlan *plan, const char *data, HaFault *fault);
 
 /* Runs create on the finished restore, and returns its exit code. */
-extern int ha_restore_cluster_create(const HaRestoreCluster *cluster, const HaRestore *restore,
-									 const HaRepository *repository);
+extern int
+ha_restore_cluster_create(const HaRestoreCluster *cluster, const HaRestore *restore, const HaRepository *repository);
 
 #endif

@@ -56,8 +56,8 @@ ha_remote_begin(HaRemote *remote, const char *directory, const HaTarget *target,
 	HaPath to = ha_path("%s", target->kind == HA_TARGET_TIME ? ha_moment_exact(target->wall_us).text : target->text);
 	HaPath line = ha_path("pg_haops restore --dir %s --to %s --data -%s", ha_command_quoted(path).text,
 						  ha_command_quoted(to.text).text, dry_run ? " --dry-run" : "");
-	const char *const argv[] = {"ssh",	   "-nT", "-oConnectTimeout=30", "-oServerAliveInterval=20", "--", remote->host.text,
-								line.text, NULL};
+	const char *const argv[] =
+		{"ssh", "-nT", "-oConnectTimeout=30", "-oServerAliveInterval=20", "--", remote->host.text, line.text, NULL};
 	int ends[2];
 
 	remote->host = (HaPath){""};
@@ -177,8 +177,8 @@ bool
 ha_remote_send(HaPlan *plan, HaFault *fault)
 {
 	const HaRepository *repository = plan->catalog->repository;
-	const char *const argv[] = {"/bin/tar", "-c", "-C", repository->directory, "--exclude=notes/*.new",
-								"-f",		"-",  "-T", "-",				   NULL};
+	const char *const argv[] = {"/bin/tar", "-c", "-C", repository->directory, "--exclude=notes/*.new", "-f", "-",
+								"-T",		"-",  NULL};
 	char *names = NULL;
 	size_t length;
 	FILE *list;

@@ -85,8 +85,8 @@ static const HaShmemPart *const shmem_parts[] = {
 };
 
 static const HaWalSubject *const wal_subjects[] = {
-	&ha_activity_wal_subject, &ha_ledger_wal_subject, &ha_saved_wal_subject,
-	&ha_slot_wal_subject, &ha_archive_progress_wal_subject, NULL,
+	&ha_activity_wal_subject, &ha_ledger_wal_subject,			&ha_saved_wal_subject,
+	&ha_slot_wal_subject,	  &ha_archive_progress_wal_subject, NULL,
 };
 
 /* A base backup has the control file of a running primary, too; and so has one that has stopped for a switchover. */
