@@ -24,6 +24,7 @@
 #define DYING_US (500 * HA_US_PER_MS) /* from the end of one of its processes to its own */
 #define GRACE_US (5000 * HA_US_PER_MS)
 #define OUTPUT_BYTES_MAX ((size_t) 1 << 20)
+#define NAMES_BYTES_MAX ((size_t) 64 << 20)
 #define PREPARED_MIN 500
 #define LOCKS_MIN 64
 #define CONF_SIZE 4096
@@ -33,6 +34,8 @@ static const char settings[] = "listen_addresses = ''\n"
 							   "unix_socket_directories = '" HA_RESTORE_WORK "'\n"
 							   "hot_standby = off\n"
 							   "autovacuum = off\n"
+							   "fsync = off\n" /* sync_files() follows the recovery. */
+							   "wal_recycle = off\n"
 							   "restart_after_crash = off\n"
 							   "log_error_verbosity = terse\n"
 							   "log_min_error_statement = panic\n"
@@ -48,7 +51,7 @@ static const char settings[] = "listen_addresses = ''\n"
 							   "log_min_messages = log\n"
 							   "recovery_target_action = promote\n"
 							   "restore_command = 'cp " HA_RESTORE_WORK "/%f %p 2>/dev/null && "
-							   "echo %f >" HA_RESTORE_WORK "/last'\n";
+							   "echo %f >>" HA_RESTORE_WORK "/read'\n";
 
 /*
  * Nobody knows the name of a superuser who may log in, and single-user mode needs none. What was set for databases and
@@ -152,22 +155,24 @@ cell_of(const HaRestore *restore)
 	return cell;
 }
 
+/* restore_command appends each name to a list, because rewriting a file makes it wait for the disk. */
 static void
 tell_recovery(const HaRestore *restore)
 {
 	const HaPlan *plan = restore->plan;
-	char *name = ha_files_read(ha_path("%s/" HA_RESTORE_WORK "/last", restore->data.text).text, 64, NULL);
+	char *names = ha_files_read(ha_path("%s/" HA_RESTORE_WORK "/read", restore->data.text).text, NAMES_BYTES_MAX, NULL);
+	HaLsn reached = plan->backup->start_lsn;
 	HaWalFile file;
 
-	if (name != NULL)
-		name[strcspn(name, "\n")] = '\0';
-	if (name == NULL || !ha_windows_parse_file(name, plan->catalog->repository->segment_bytes, &file) ||
-		file.start < plan->backup->start_lsn)
-		file.start = plan->backup->start_lsn;
+	for (char *rest = names, *name; (name = strsep(&rest, "\n")) != NULL;)
+	{
+		if (ha_windows_parse_file(name, plan->catalog->repository->segment_bytes, &file) && file.start > reached)
+			reached = file.start;
+	}
 	ha_repository_say(plan->catalog->repository, "recovering: %s of %s of WAL",
-					  ha_moment_size(file.start - plan->backup->start_lsn).text,
+					  ha_moment_size(reached - plan->backup->start_lsn).text,
 					  ha_moment_size(plan->expected_lsn - plan->backup->start_lsn).text);
-	free(name);
+	free(names);
 }
 
 static bool
@@ -229,6 +234,19 @@ start(HaRestore *restore, HaUs began_us, HaFault *fault)
 	return blame_end(restore, &restore->server, fault);
 }
 
+/* One sync at the end spares the disk each replayed WAL file, which the last checkpoint has removed by now. */
+static bool
+sync_files(const HaRestore *restore, HaUs began_us, HaFault *fault)
+{
+	const char *const argv[] = {"initdb", "--sync-only", "-D", restore->data.text, NULL};
+	HaCell cell = cell_of(restore);
+	HaTask task;
+
+	ha_task_begin(&task, restore->plan->catalog->repository->programs,
+				  &(HaProcessJob){.argv = argv, .cell = restore->confined ? &cell : NULL}, -1);
+	return ha_restore_await(restore, &task, began_us, fault) && ha_task_succeeded(&task, fault);
+}
+
 bool
 ha_restore_recover(HaRestore *restore, HaFault *fault)
 {
@@ -240,7 +258,7 @@ ha_restore_recover(HaRestore *restore, HaFault *fault)
 	json_decref(cluster);
 	ok = write_settings(restore, fault) && start(restore, began_us, fault) &&
 		kill(restore->server.child.pid, SIGINT) == 0 && ha_restore_await(restore, &restore->server, began_us, fault) &&
-		ha_task_succeeded(&restore->server, fault);
+		ha_task_succeeded(&restore->server, fault) && sync_files(restore, began_us, fault);
 
 	restore->recover_us = ha_clock_now().mono_us - began_us;
 	return ok;

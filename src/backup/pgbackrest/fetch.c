@@ -261,7 +261,7 @@ ha_fetcher_kept_path(const HaFetcher *fetcher, size_t index)
 double
 ha_fetcher_rate(const HaFetcher *fetcher)
 {
-	if (fetcher->fetched_count < HA_FETCHER_PROCESSES || fetcher->busy_us <= 0)
+	if (fetcher == NULL || fetcher->fetched_count < HA_FETCHER_PROCESSES || fetcher->busy_us <= 0)
 		return 0;
 	return (double) fetcher->fetched_count * fetcher->files.segment_bytes * HA_SECOND_US / (double) fetcher->busy_us;
 }

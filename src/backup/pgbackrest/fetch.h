@@ -34,7 +34,7 @@ extern HaPath ha_fetcher_kept_path(const HaFetcher *fetcher, size_t index);
 /* Removes a kept file to make room. */
 extern void ha_fetcher_discard(HaFetcher *fetcher, size_t index);
 
-/* Returns the bytes per second that have been fetched, or 0 if too few files have been fetched to tell. */
+/* Returns the bytes per second that have been fetched, or 0 for NULL and while too few files have been fetched. */
 extern double ha_fetcher_rate(const HaFetcher *fetcher);
 
 #endif
