@@ -38,8 +38,10 @@ run_restore(const void *self, HaFault *fault)
 	HaPath set = ha_path("--set=%s", restore->plan->backup->id);
 	HaPath data = ha_path("--pg1-path=%s", restore->data.text);
 	HaPath tablespaces = ha_path("--tablespace-map-all=%s", restore->tablespaces.text);
-	HaPath lock;
-	HaPath spool;
+	HaScratch scratch;
+	bool ok = ha_scratch_make(&scratch, repository, fault);
+	HaPath lock = ha_path("--lock-path=%s", scratch.path.text);
+	HaPath spool = ha_path("--spool-path=%s", scratch.path.text);
 	const char *const arguments[] = {"restore",
 									 set.text,
 									 data.text,
@@ -59,15 +61,10 @@ run_restore(const void *self, HaFault *fault)
 									 "--reset-recovery-option",
 									 "--reset-archive-mode",
 									 NULL};
-	HaScratch scratch;
-	bool ok;
 
-	if (!ha_scratch_make(&scratch, repository, fault))
-		return false;
-	lock = ha_path("--lock-path=%s", scratch.path.text);
-	spool = ha_path("--spool-path=%s", scratch.path.text);
-	ok = ha_pgbackrest_succeeds(repository, arguments,
-								restore->limit_us != 0 ? restore->limit_us : HA_PGBACKREST_COPY_US, fault);
+	ok = ok &&
+		ha_pgbackrest_succeeds(repository, arguments,
+							   restore->limit_us != 0 ? restore->limit_us : HA_PGBACKREST_COPY_US, fault);
 	ha_scratch_remove(&scratch);
 	return ok;
 }

@@ -23,7 +23,8 @@ sub fetched { my @names = HaBackup::read_file("$dir/fetches") =~ /\b([0-9A-F]{24
 
 sub archive_segments
 {
-	my @segments = map { $backup->fill_segment } 1 .. $_[0];
+	my ($number) = @_;
+	my @segments = map { $backup->fill_segment } 1 .. $number;
 
 	$cluster->until_true(sub { archived($segments[-1]) }, "$segments[-1] is archived");
 	return @segments;
@@ -31,8 +32,10 @@ sub archive_segments
 
 sub set_clock
 {
+	my ($ahead_s) = @_;
+
 	open(my $out, -e "$dir/clock" ? '+<' : '>', "$dir/clock") or die $!;
-	syswrite $out, pack('q', $_[0]);
+	syswrite $out, pack('q', $ahead_s);
 	return close $out;
 }
 
@@ -129,7 +132,7 @@ for my $signal (qw(INT KILL))
 {
 	my $pid = begin_held(\@held, qw(restore --dry-run --to latest));
 
-	is(sprintf('%o', (stat((scratch())[0]))[2] & 0777), '700', 'the fetched files are private');
+	is(sprintf('%o', (stat((scratch())[0]))[2] & oct 777), '700', 'the fetched files are private');
 	kill $signal, $pid;
 	ok($cluster->until_true(sub { !$cluster->lives($pid) && !scratch() }, 'all is removed'),
 		"they are removed after SIG$signal");
