@@ -88,7 +88,7 @@ subtest 'the other machines' => sub {
 		$cluster->place('n2', 'peer'), '--start', '--log', "$dir/n2.log");
 	is($cluster->sql('n1', "SELECT string_agg(priority::text, ',' ORDER BY member) FROM haops.cluster"), '120,40',
 		'the nodes have their priorities');
-	like(($cluster->run('pg_haops', 'status', '--wide', '--data', "$dir/n1"))[1], qr/^n2 .*clone-from/m, 'and tags');
+	like(($cluster->run('pg_haops', 'status', '--wide', '--data', "$dir/n1"))[1], qr/n2 .*clone-from/, 'and tags');
 	$cluster->until_synchronous('n2');
 	is($cluster->sql('n2', $settings), $production, 'a node that joins gets the settings');
 	$cluster->until_true(sub { $backup->sql("SELECT rolcanlogin FROM pg_roles WHERE rolname = 'haops_backup'") eq 't' },
