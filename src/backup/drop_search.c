@@ -110,6 +110,7 @@ read_range(Search *search, HaLsn from, HaFault *fault)
 
 	search->until = search->from;
 	search->from = from;
+	scan.until_lsn = search->chosen_lsn != 0 && search->chosen_lsn < search->until ? search->chosen_lsn : search->until;
 	ok = from >= search->until || ha_scan_run(&scan, segment, fault) != HA_WAL_DAMAGED;
 	return ha_drop_tracker_close(&search->tracker, fault) && ok;
 }

@@ -319,6 +319,8 @@ list_commits(const HaCatalog *catalog, HaFault *fault)
 	if (listing.from_us > ha_clock_wall_us())
 		ha_command_say("%s is in the future", ha_moment_text(listing.from_us).text);
 	listing.until = ha_plan_horizon(catalog, from->end_lsn, listing.until_us);
+	scan.until_lsn = listing.until;
+	scan.until_us = listing.until_us;
 	printf("%-31s %10s %13s  %s\n", "committed", "xid", "WAL", "undone by --to");
 	ok = ha_scan_run(&scan, from->end_lsn - from->end_lsn % repository.segment_bytes, fault) != HA_WAL_DAMAGED;
 	if (!ha_drop_tracker_close(&listing.tracker, fault) || !ok)

@@ -177,7 +177,12 @@ static void
 tell_plan(const HaPlan *plan)
 {
 	uint64_t wal_bytes = plan->expected_lsn - plan->backup->start_lsn;
-	double seconds = 1 + (double) ha_plan_bytes(plan) / rate_of(plan->catalog, "size_bytes", "copy_s", COPY_RATE) +
+	const HaArchive *archive = &plan->catalog->wal.archive;
+	double fetch_rate = ha_fetcher_rate(archive->fetcher); /* The backup comes from the same storage as the WAL. */
+	double copy_rate = fetch_rate > 0 && fetch_rate < COPY_RATE ? fetch_rate : COPY_RATE;
+	int unfetched = ha_archive_count_unfetched(archive, plan->backup->start_lsn, plan->expected_lsn);
+	double seconds = 1 + (double) ha_plan_bytes(plan) / rate_of(plan->catalog, "size_bytes", "copy_s", copy_rate) +
+		(double) unfetched * archive->files.segment_bytes / copy_rate +
 		(double) wal_bytes / rate_of(plan->catalog, "wal_bytes", "recover_s", REPLAY_RATE);
 
 	if (plan->past_end)

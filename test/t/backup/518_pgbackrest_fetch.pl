@@ -114,6 +114,8 @@ like($backup->{said}, qr/fetching about \d+ WAL files.*plan:/s, 'it announces th
 fetches_once('a restore', $replayed);
 is($backup->drill('--to', $target)->{verdict}, 'passed', 'a drill passes');
 fetches_once('a drill', $replayed);
+is(($backup->run(qw(backups --commits), '2000-01-01 00:00', '--until', $target))[0], 0, 'commits are listed');
+fetches_once('the list', $replayed);
 is($backup->ask_at('middle', $count), $rows, 'a restore point is found in one pass and restored in a second');
 is(scalar fetched(), scalar List::Util::uniq(fetched()), 'the second pass fetches nothing');
 like($backup->ask_at($ambiguous, $count), qr/^refused: .*clock was set back/s, 'an ambiguous time is still refused');
