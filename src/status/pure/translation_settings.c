@@ -105,7 +105,6 @@ const HaTranslation ha_translations_settings[] = {
 	{"could not store the alerts", "无法保存告警"},
 	{"could not read the silences", "无法读取静默"},
 	{"could not store the state of the alert rules", "无法保存告警规则的状态"},
-	{"could not read the rule results that a member sent", "无法读取成员发来的规则执行结果"},
 	{"there are too many alert rules", "告警规则过多"},
 	{"schema haops does not belong to the extension pg_haops", "模式 haops 不属于扩展 pg_haops"},
 	{"extension pg_haops has version %s, but this server runs pg_haops %s",
