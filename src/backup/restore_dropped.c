@@ -31,7 +31,8 @@ typedef struct Export
 /* Every script begins with this. Its output is in the database's encoding. */
 static const char variables[] =
 	"SELECT current_setting('server_encoding') AS server, array_agg(oid) AS tables,\n"
-	" 'INSERT INTO pg_temp.haops_step VALUES (%L, %L, %L, %L);' AS step FROM pg_class\n"
+	" 'INSERT INTO pg_temp.haops_step VALUES (%L, %L, %L, %L);' AS step,\n"
+	" 'SELECT pg_temp.haops_warn(%L)' AS warn FROM pg_class\n"
 	" WHERE oid = :'id'::oid OR oid IN (SELECT relid FROM pg_partition_tree(:'id'::oid)) \\gset\n"
 	"\\encoding :server\n"
 	"SELECT coalesce(array_agg(objid), '{}') AS sequences FROM pg_depend JOIN pg_sequence ON seqrelid = objid\n"
@@ -95,7 +96,8 @@ static const char relations[] =
 
 /* pg_dump --table omits the schema, statistics and publications, and may grant as other roles than the owner. */
 static const char additions[] =
-	"SELECT format(:'step', 'schema', 'false', format('CREATE SCHEMA %I AUTHORIZATION %s;', nspname,\n"
+	"SELECT format(:'step', 'schema', 'false', format('CREATE SCHEMA %I AUTHORIZATION %s;'\n"
+	" ' SELECT pg_temp.haops_revoke_defaults(%1$L);', nspname,\n"
 	" nspowner::regrole) || coalesce((SELECT string_agg(format(' GRANT %s ON SCHEMA %I TO %s%s;', privilege_type,\n"
 	" nspname, CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END,\n"
 	" CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END), '') FROM aclexplode(nspacl)), ''),\n"
@@ -118,7 +120,17 @@ static const char additions[] =
 	" prrelid::regclass, (SELECT ' (' || string_agg(quote_ident(attname), ', ') || ')' FROM pg_attribute\n"
 	" WHERE attrelid = prrelid AND attnum = ANY (prattrs)),\n"
 	" ' WHERE (' || pg_get_expr(prqual, prrelid) || ')'), NULL)\n"
-	" FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid WHERE prrelid = ANY (:'tables');\n";
+	" FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid WHERE prrelid = ANY (:'tables');\n"
+	"SELECT format(:'step', 'publications', 'false', format(:'warn', format(\n"
+	" 'publication %I no longer includes the schema %s, so changes to the table are not published', pubname,\n"
+	" pnnspid::regnamespace)), format('EXISTS (SELECT FROM pg_publication_namespace JOIN pg_publication p'\n"
+	" ' ON p.oid = pnpubid WHERE pubname = %L AND pnnspid = %L::regnamespace)', pubname, pnnspid::regnamespace))\n"
+	" FROM pg_publication_namespace JOIN pg_publication p ON p.oid = pnpubid\n"
+	" WHERE pnnspid IN (SELECT relnamespace FROM pg_class WHERE oid = ANY (:'tables'));\n"
+	"SELECT DISTINCT format(:'step', 'publications', 'false', format(:'warn', format(\n"
+	" 'the table is no longer part of subscription %I; empty it, and run ALTER SUBSCRIPTION %1$I REFRESH PUBLICATION',\n"
+	" subname)), NULL) FROM pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid\n"
+	" WHERE srrelid = ANY (:'tables');\n";
 
 /*
  * After a TRUNCATE a sequence is only ever moved forward. Values of types that are not built in wait as text, because
@@ -131,6 +143,12 @@ static const char rows[] =
 	" ELSE 'SELECT setval(%L, %s, %s)' END, seqrelid::regclass, seqrelid::regclass, sign(seqincrement),\n"
 	" seqrelid::regclass, CASE WHEN :truncated THEN ' WHERE is_called' END)\n"
 	" FROM pg_sequence WHERE seqrelid = ANY (:'sequences') \\gexec\n"
+	"SELECT format(:'step', 'definition', 'false', format(:'warn', format(\n"
+	" 'column %I had the type %s, so its old values are converted and can lose precision', attname, type)),\n"
+	" format('EXISTS (SELECT FROM pg_attribute WHERE attrelid = %L::regclass AND attname = %L'\n"
+	" ' AND format_type(atttypid, atttypmod) = %L)', attrelid::regclass, attname, type))\n"
+	" FROM pg_attribute, format_type(atttypid, atttypmod) type\n"
+	" WHERE :truncated AND attrelid = :'id'::oid AND attnum > 0 AND NOT attisdropped;\n"
 	"SELECT string_agg(quote_ident(attname), ', ' ORDER BY attnum) AS names,\n"
 	" string_agg(format('%I %s', attname, CASE WHEN plain THEN type ELSE 'text' END), ', ' ORDER BY attnum)\n"
 	" AS columns,\n"

@@ -19,6 +19,22 @@ static const char head[] =
 	"CREATE TEMP TABLE haops_relation (name text, owner name);\n"
 	"CREATE TEMP TABLE haops_step (phase text, optional boolean, statement text, needless_if text, id serial);\n";
 
+/* Steps call these functions. A new schema gets the default privileges of its creator, which the old one lacked. */
+static const char step_functions[] =
+	"CREATE FUNCTION pg_temp.haops_warn(words text) RETURNS void LANGUAGE plpgsql\n"
+	"AS $$ BEGIN RAISE WARNING '%', words; END $$;\n"
+	"GRANT EXECUTE ON FUNCTION pg_temp.haops_warn TO PUBLIC;\n"
+	"CREATE FUNCTION pg_temp.haops_revoke_defaults(wanted name) RETURNS void LANGUAGE plpgsql\n"
+	"SET search_path = pg_catalog, pg_temp AS $$\n"
+	"DECLARE\n"
+	"  who text;\n"
+	"BEGIN\n"
+	"  FOR who IN SELECT DISTINCT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END\n"
+	"      FROM pg_namespace, aclexplode(nspacl) WHERE nspname = wanted AND grantee <> nspowner LOOP\n"
+	"    EXECUTE format('REVOKE ALL ON SCHEMA %I FROM %s', wanted, who);\n"
+	"  END LOOP;\n"
+	"END $$;\n";
+
 /* An optional step can depend on objects or rows that have gone since, which must not keep the rows from loading. */
 static const char run_phase[] = "CREATE FUNCTION pg_temp.haops_run(wanted text) RETURNS void LANGUAGE plpgsql\n"
 								"SET search_path = pg_catalog, pg_temp AS $$\n"
@@ -74,7 +90,8 @@ static const char as_owner[] =
 	"    GET STACKED DIAGNOSTICS detail = PG_EXCEPTION_DETAIL;\n"
 	"    RAISE 'a restored row conflicts with a row that % has now: %', target.name, SQLERRM\n"
 	"      USING ERRCODE = SQLSTATE, DETAIL = detail, HINT = format('Nothing was changed. To load the old rows '\n"
-	"        'into a separate table, run pg_haops restore with --to %s and without --before-drop.', target.lsn);\n"
+	"        'into a separate table, run pg_haops restore with --to %s and without --before-drop. After RESTART '\n"
+	"        'IDENTITY, also move the sequence past the old rows with setval().', target.lsn);\n"
 	"  END;\n"
 	"  FOREACH leaf IN ARRAY leaves LOOP\n"
 	"    EXECUTE format('ALTER TABLE %s SET LOGGED', leaf);\n"
@@ -167,6 +184,21 @@ static const char prepare[] =
 	"    undo := format('ALTER TABLE ONLY %s %s', item.id::regclass, item.back) || undo;\n"
 	"  END LOOP;\n";
 
+/* Tables that reference each other cannot be filled one after the other while their foreign keys are checked. */
+static const char break_cycles[] =
+	"  FOR item IN WITH RECURSIVE referencing (id) AS (SELECT unnest(tree)::oid\n"
+	"        UNION SELECT conrelid FROM referencing JOIN pg_constraint ON confrelid = id)\n"
+	"      SELECT conname, convalidated, pg_get_constraintdef(c.oid) AS definition FROM pg_constraint c\n"
+	"      JOIN pg_class t ON t.oid = conrelid WHERE conrelid = ANY (tree) AND relkind = 'r' AND NOT relispartition\n"
+	"      AND conparentid = 0 AND confrelid <> conrelid AND confrelid IN (TABLE referencing) LOOP\n"
+	"    EXECUTE format('ALTER TABLE %s DROP CONSTRAINT %I', target.name, item.conname);\n"
+	"    undo := undo || format('ALTER TABLE %s ADD CONSTRAINT %I %s%s', target.name, item.conname, item.definition,\n"
+	"      CASE WHEN item.convalidated THEN ' NOT VALID' END);\n"
+	"    RAISE WARNING 'foreign key \"%\" is now NOT VALID, because it is part of a cycle', item.conname\n"
+	"      USING HINT = format('When all its tables are restored, run ALTER TABLE %s VALIDATE CONSTRAINT %I.',\n"
+	"        target.name, item.conname);\n"
+	"  END LOOP;\n";
+
 /*
  * CREATE INDEX evaluates its expression as the table's owner, in a security-restricted operation. Code in it cannot
  * change the role, and cannot leave settings, cursors or deferred triggers for the rest of the transaction.
@@ -223,5 +255,6 @@ ha_table_loader_print_head(FILE *out, const char *database, const char *encoding
 void
 ha_table_loader_print_tail(FILE *out)
 {
-	fprintf(out, "RESET client_encoding;\n%s%s%s%s%s", run_phase, as_owner, check, prepare, load);
+	fprintf(out, "RESET client_encoding;\n%s%s%s%s%s%s%s", step_functions, run_phase, as_owner, check, prepare,
+			break_cycles, load);
 }

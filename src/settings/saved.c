@@ -157,8 +157,13 @@ add_machine_lines(const HaSaved *saved, const HaLocal *local, FILE *plain, FILE 
 	bool is_inside = strcmp(local->config, local->data) == 0;
 
 	copy_line(saved, "listen_addresses", plain);
-	for (size_t i = 0; i < sizeof(tls) / sizeof(tls[0]) && (is_inside || can_read(local, certificate)); i++)
-		copy_line(saved, tls[i], strcmp(certificate.text, HA_CERTIFICATE_KEY) == 0 ? block : plain);
+	if (is_inside || can_read(local, certificate))
+	{
+		for (size_t i = 0; i < sizeof(tls) / sizeof(tls[0]); i++)
+			copy_line(saved, tls[i], strcmp(certificate.text, HA_CERTIFICATE_KEY) == 0 ? block : plain);
+	}
+	else
+		copy_line(saved, "ssl", plain); /* Rules may demand TLS, so this machine's certificate or a new one serves. */
 	copy_line(saved, "port", block);
 	copy_line(saved, "cluster_name", block);
 	if (is_inside)

@@ -172,7 +172,7 @@ infer_timeline(const HaRepository *repository, const json_t *listing, const json
 	known = last_successor(repository, listing, known, highest - 1);
 	ha_fault(fault,
 			 ha_path("choose --timeline %u if a restored copy has archived timeline %u, or --timeline %u if the cluster"
-					 " failed over to it",
+					 " failed over or was recovered to it",
 					 (unsigned) known, (unsigned) highest, (unsigned) highest)
 				 .text,
 			 "the stanza \"%s\" has two diverging histories: the cluster's known history ends with timeline %u, but "

@@ -34,6 +34,7 @@
 #include "cli/etcd_options.h"
 #include "cli/service/server.h"
 #include "cli/setup/defaults.h"
+#include "cli/setup/origin.h"
 #include "cli/setup/running.h"
 #include "cli/setup/standbys.h"
 #include "cli/setup/takeover.h"
@@ -69,8 +70,8 @@ static struct
 	HaOptionList initdb_options;
 	HaEtcdOptions etcd;
 	bool with_etcd;
-	bool restored;
-	HaCreateOrigin origin;
+	bool is_prepared; /* The caller has become the server's owner. */
+	HaOrigin origin;
 } given = {.sync = -1};
 
 static HaEtcd etcd;
@@ -191,7 +192,7 @@ read_patroni(HaFault *fault)
 static bool
 become_owner(Plan *plan, HaFault *fault)
 {
-	return (given.origin.is_recovered || ha_server_prepare(&given.places, given.service, fault)) &&
+	return (given.is_prepared || ha_server_prepare(&given.places, given.service, fault)) &&
 		ha_reach_become_with_key(&given.places, &plan->key, fault);
 }
 
@@ -266,8 +267,8 @@ read_given(Plan *plan, HaExit *code)
 		plan->wishes.setting[plan->wishes.setting_count++] = given.settings.item[i];
 	}
 	member->id = 1;
-	member->flags = HA_MEMBER_DATA | (given.origin.former.flags & HA_MEMBER_TAGS);
-	member->priority = given.origin.former.priority > 0 ? given.origin.former.priority : PRIORITY;
+	member->flags = HA_MEMBER_DATA;
+	member->priority = PRIORITY;
 	snprintf(member->name, sizeof(member->name), "%s", given.name);
 	plan->running.log = given.log;
 	plan->wishes.network = given.network;
@@ -561,7 +562,7 @@ write_etcd(const Plan *plan, const HaHard *hard, HaFault *fault)
 static bool
 choose_sockets(Plan *plan, HaFault *fault)
 {
-	bool is_new = given.initdb || given.restored;
+	bool is_new = given.initdb || given.origin.is_restored;
 
 	return !(is_new || (given.start && plan->running.port == 0 && !ha_server_keeps_command_line())) ||
 		ha_sockets_choose(&plan->local, is_new ? HA_SOCKETS_COPIED : HA_SOCKETS_OWN, &plan->wishes, ha_command_teller(),
@@ -617,7 +618,7 @@ stop_server(Plan *plan, HaFault *fault)
 static bool
 apply_wishes_first(const Plan *plan, HaFault *fault)
 {
-	for (int i = 0; given.restored && i < plan->wishes.setting_count; i++)
+	for (int i = 0; given.origin.is_restored && !given.dry_run && i < plan->wishes.setting_count; i++)
 	{
 		const char *setting = plan->wishes.setting[i];
 		HaSpan name = {setting, (int) strcspn(setting, "=")};
@@ -639,6 +640,10 @@ convert(Plan *plan, HaFault *fault)
 	HaSetup before;
 	bool ok;
 
+	given.origin = ha_origin_read(local->data, given.name);
+	plan->member.flags |= given.origin.former.flags & HA_MEMBER_TAGS;
+	if (given.origin.former.priority > 0)
+		plan->member.priority = given.origin.former.priority;
 	ha_running_look(&plan->running, local, given.log);
 	if (given.restart && plan->running.port == 0 && !given.names_data && !by_patroni && !ha_local_is_member(local))
 		return ha_fault(fault,
@@ -752,7 +757,7 @@ tell_settings(const Plan *plan)
 	if (altered != NULL && strstr(altered, HA_SETTINGS_NO_SUBSCRIBER) != NULL)
 		ha_command_say("subscriptions are disabled in postgresql.auto.conf; to enable them, run ALTER SYSTEM RESET "
 					   "max_logical_replication_workers, and restart the server");
-	if (given.sync > 0 && (plan->standbys.count > 0 || given.restored))
+	if (given.sync > 0 && (plan->standbys.count > 0 || given.origin.is_restored))
 		ha_command_say("commits are not synchronous until the first standby has joined");
 	if (count_unlogged(local->data, false) > 0)
 		ha_command_say(HA_UNLOGGED_WARNING);
@@ -823,6 +828,7 @@ ha_cmd_create(int argc, char **argv)
 	}
 	if (given.dry_run)
 		return tell_plan(&plan);
+	ha_origin_remove(plan.local.data);
 	ha_command_say("\"%s\" is the first member of cluster %s; the cluster key is in \"%s\"", plan.member.name,
 				   given.cluster, plan.local.key_file);
 	tell_settings(&plan);
@@ -836,16 +842,15 @@ ha_cmd_create(int argc, char **argv)
 		ha_command_say("start the server as usual; it will accept writes as soon as it becomes the leader");
 	if (given.start && !given.service)
 		ha_server_tell_unmanaged(&plan.local);
-	if (!given.restored)
+	if (!given.origin.is_restored)
 		ha_command_say("to add views and alerts, run CREATE EXTENSION pg_haops");
 	tell_commands(&plan);
 	return HA_EXIT_OK;
 }
 
 int
-ha_cmd_create_restored(const HaCreateOrigin *origin, int argc, char **argv)
+ha_cmd_create_as_owner(int argc, char **argv)
 {
-	given.origin = *origin;
-	given.restored = true;
+	given.is_prepared = true;
 	return ha_cmd_create(argc, argv);
 }

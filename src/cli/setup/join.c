@@ -372,6 +372,18 @@ open_directory(HaJoin *join, HaFault *fault)
 	return given->replace || ha_vacate_open(&join->local, &join->places, fault);
 }
 
+/* The cluster that was recovered has taken the place of that member's, so it can never be one of this cluster. */
+static bool
+holds_lost_member(const HaJoin *join)
+{
+	static HaLocal local;
+	static HaHard hard;
+
+	return ha_local_open(&local, &join->places, &(HaFault){0}) && ha_local_peek(&local, &hard, &(HaFault){0}) &&
+		!ha_uuid_equal(&hard.cluster, &join->leader.cluster) &&
+		memcmp(hard.cluster.byte, join->leader.cluster.byte, HA_SAVED_LINEAGE_BYTES) == 0;
+}
+
 /* Nothing is stopped or moved for a cluster that can't be reached, or that refuses the name. */
 static bool
 look(HaJoin *join, HaFault *fault)
@@ -398,6 +410,7 @@ look(HaJoin *join, HaFault *fault)
 		join->wishes.network = join->shown.network;
 	if (join->given->adopt)
 		return note_leaders_duties(join, &clone, fault) && prepare_adoption(join, fault);
+	join->vacated.is_of_lost_cluster = join->given->replace && holds_lost_member(join);
 	if (!ha_bring_check(&join->places, fault) ||
 		(join->given->replace &&
 		 !(ha_vacate(&join->vacated, &join->places, join->given->wal != NULL, fault) &&

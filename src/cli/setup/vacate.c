@@ -42,6 +42,8 @@ ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, bool wal_placed, HaFa
 	if (!holds_server(places->data) || realpath(places->data, vacated->data.text) == NULL)
 		return true;
 	kept = ha_path("%s.before-%s", data, step);
+	for (int i = 2; vacated->is_of_lost_cluster && ha_files_exists(kept.text); i++)
+		kept = ha_path("%s.before-%s.%d", data, step, i);
 	if (geteuid() == 0)
 		return ha_fault(fault, NULL, "\"%s\" is not owned by a user that can run PostgreSQL", data);
 	if (ha_files_exists(kept.text))
@@ -52,7 +54,7 @@ ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, bool wal_placed, HaFa
 							.text,
 						"\"%s\" already exists, and contains the data directory that an earlier %s replaced", kept.text,
 						step);
-	if (!vacated->for_restore && ha_local_is_of_member(data, ha_path("%s/postgresql.conf", data).text))
+	if (!vacated->is_of_lost_cluster && ha_local_is_of_member(data, ha_path("%s/postgresql.conf", data).text))
 		return ha_fault(fault,
 						"if the member was removed from its cluster, run pg_haops uninstall first; otherwise run "
 						"pg_haops rejoin --clone to copy the leader again",

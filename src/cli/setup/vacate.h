@@ -11,7 +11,8 @@
 
 typedef struct HaVacated
 {
-	bool for_restore; /* The directory gets another ending, and may be that of a lost cluster's member. */
+	bool for_restore;		 /* The directory gets the ending ".before-restore". */
+	bool is_of_lost_cluster; /* It may be a member's, and its new name gets a number if the usual one is taken. */
 	HaPath data;
 	HaPath kept; /* empty = nothing was moved */
 	bool stopped;

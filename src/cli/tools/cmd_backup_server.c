@@ -121,6 +121,8 @@ read_order(void)
 	order.at = order.at != NULL ? order.at : "Sun 01:00";
 	if (order.directory == NULL || order.key_file == NULL)
 		ha_command_misuse(&command, "--dir and --key are required");
+	else if (!given.service && strcmp(order.key_file, HA_KEY_STANDARD_INPUT) == 0)
+		ha_command_misuse(&command, "--key - requires --service; otherwise save the key in a file with mode 0600");
 	else if (!ha_moment_parse_weekly(order.at, ha_clock_wall_us(), &ignored))
 		ha_command_misuse(&command, "--at: \"%.40s\" is not a valid time; specify for example 'Sun 01:00' or 01:00",
 						  order.at);

@@ -14,6 +14,7 @@
 #include "cli/reach.h"
 #include "backup/drop_search.h"
 #include "cli/service/server.h"
+#include "cli/setup/origin.h"
 #include "cli/tools/restore_cluster.h"
 #include "cli/tools/restore_remote.h"
 #include "backup/restore.h"
@@ -49,7 +50,7 @@ static HaRepository repository;
 static HaRestore restore;
 static HaTableDrop drop;
 static int scratch_lock = -1;
-static HaRestoreCluster cluster = {.vacated.for_restore = true};
+static HaRestoreCluster cluster = {.vacated = {.for_restore = true, .is_of_lost_cluster = true}};
 static HaPath temporary_repository;
 
 static const HaOption options[] =
@@ -227,6 +228,12 @@ claim_places(HaFault *fault)
 	restore.tablespaces = given.tablespaces == NULL ? ha_path("%s.tablespaces", restore.data.text) :
 		given.tablespaces[0] == '/'					? ha_path("%s", given.tablespaces) :
 													  ha_path("%s/%s", here, given.tablespaces);
+
+	/* The server that a recovery replaces keeps its tablespaces. */
+	for (int i = 2; given.recover_cluster && given.tablespaces == NULL &&
+		 !ha_files_is_empty(restore.tablespaces.text) && errno == ENOTEMPTY;
+		 i++)
+		restore.tablespaces = ha_path("%s.tablespaces.%d", restore.data.text, i);
 	return is_free(restore.tablespaces.text, fault) && ha_private_may_claim(restore.tablespaces.text, fault);
 }
 
@@ -307,6 +314,17 @@ make_room(HaFault *fault)
 		ha_vacate(&cluster.vacated, &cluster.places, true, fault);
 }
 
+/* The configuration files change now, so the server that was here cannot come back, and the data stays in any case. */
+static bool
+finish_recovery(HaFault *fault)
+{
+	bool finished = ha_restore_finish(&restore, fault);
+
+	cluster.vacated = (HaVacated){0};
+	return (ha_origin_write(restore.data.text, true, finished ? fault : &(HaFault){0}) && finished) ||
+		ha_fault_prefix(fault, "the data is restored, but its configuration needs repair before pg_haops create: ");
+}
+
 /* ---- All of it ---- */
 
 static bool
@@ -327,16 +345,12 @@ carry_out(HaPlan *plan, HaFault *fault)
 		ha_command_say("recovery ended at " HA_LSN_FORMAT ", as expected, after %s", HA_LSN_ARGS(restore.reached_lsn),
 					   ha_moment_length(ha_clock_now().mono_us - began_us).text);
 	if (ok && given.recover_cluster)
-	{
-		/* The configuration files change next, so the server that was here cannot come back any more. */
-		cluster.vacated = (HaVacated){0};
-		return ha_restore_finish(&restore, fault) ||
-			ha_fault_prefix(fault, "the data is restored, but its configuration needs repair before pg_haops create: ");
-	}
+		return finish_recovery(fault);
 	ok = ok &&
 		(given.table != NULL ?
 			 ha_restore_print_table(&restore, given.table, given.database, given.before_drop ? &drop : NULL, fault) :
 			 ha_restore_finish(&restore, fault));
+	ok = ok && (!given.as_cluster || ha_origin_write(restore.data.text, false, fault));
 	if (!ok && fault->lasting && restore.recover_us != 0 && scratch_lock < 0)
 		ha_command_say("\"%s\" was kept for inspection, but it does not contain the requested data", restore.data.text);
 	else if (!ok || given.table != NULL)
@@ -441,16 +455,17 @@ open_and_restore(HaTarget *target, HaFault *fault)
 static bool
 prepare(const HaTarget *target, HaFault *fault)
 {
-	bool only_prints = sends_archive() || (given.table != NULL && given.data == NULL);
+	bool only_prints = sends_archive() || given.table != NULL;
 	const struct passwd *owner = only_prints && geteuid() == 0 && ha_files_exists(given.directory) ?
 		ha_machine_owner(given.directory) :
 		NULL;
 
 	if (given.recover_cluster)
 		return prepare_machine(target, fault);
-	if (only_prints)
-		return owner == NULL || ha_machine_become(owner, fault);
-	return (given.data == NULL || is_free(given.data, fault)) && ha_restore_cluster_check(&cluster, restore.use, fault);
+	if (owner != NULL && !ha_machine_become(owner, fault))
+		return false;
+	return (given.data == NULL || sends_archive() || is_free(given.data, fault)) &&
+		ha_restore_cluster_check(&cluster, restore.use, fault);
 }
 
 int

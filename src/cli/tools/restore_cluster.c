@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/command.h"
+#include "cli/commands.h"
 #include "cli/setup/cmd_create.h"
 #include "cli/setup/defaults.h"
 #include "cli/tools/restore_cluster.h"
@@ -155,23 +156,6 @@ web_address(const HaRestoreCluster *cluster, const HaSaved *saved)
 	return ha_path(strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, port);
 }
 
-static HaCreateOrigin
-origin_of(const HaRestoreCluster *cluster, const HaRestore *restore)
-{
-	const HaSaved *saved = &restore->saved;
-	HaCreateOrigin origin = {.is_recovered = restore->use == HA_RESTORE_LOST_CLUSTER};
-	HaPath id = ha_saved_fact(saved, "id");
-
-	if (!origin.is_recovered || saved->part[HA_SAVED_MEMBERS] == NULL)
-		return origin;
-	for (size_t i = 0; i < HA_SAVED_LINEAGE_BYTES && strlen(id.text) == 2 * sizeof(HaUuid); i++)
-		origin.lineage[origin.lineage_bytes++] = (uint8_t) strtoul(ha_path("%.2s", id.text + 2 * i).text, NULL, 16);
-	if (!ha_saved_find_member(saved->part[HA_SAVED_MEMBERS], cluster->name != NULL ? cluster->name : ha_defaults_name(),
-							  &origin.former))
-		origin.former = (HaMember){0};
-	return origin;
-}
-
 static void
 tell_what_remains(const HaSaved *saved)
 {
@@ -198,8 +182,9 @@ tell_what_remains(const HaSaved *saved)
 }
 
 static void
-tell_outcome(int code, const HaRestore *restore, const HaCreateOrigin *origin, const Arguments *arguments)
+tell_outcome(int code, const HaRestore *restore, const Arguments *arguments)
 {
+	bool is_recovered = restore->use == HA_RESTORE_LOST_CLUSTER;
 	HaPath words = {""};
 
 	for (int i = 0; i < arguments->count; i++)
@@ -210,12 +195,12 @@ tell_outcome(int code, const HaRestore *restore, const HaCreateOrigin *origin, c
 		ha_command_say("the restore is complete, but the cluster was not created; fix the cause, and continue with "
 					   "pg_haops%s",
 					   words.text);
-	else if (origin->lineage_bytes > 0)
+	else if (is_recovered && restore->saved.part[HA_SAVED_CLUSTER] != NULL)
 		ha_command_say("the cluster has a new key; start the backup server with a new key from pg_haops backup-key, "
-					   "and with --through");
+					   "and with --through; then take a backup");
 	else
 		ha_command_say("the new cluster has a new key, and needs a backup server with a new directory");
-	if (code == HA_EXIT_OK && origin->is_recovered)
+	if (code == HA_EXIT_OK && is_recovered)
 		tell_what_remains(&restore->saved);
 }
 
@@ -224,10 +209,10 @@ ha_restore_cluster_create(const HaRestoreCluster *cluster, const HaRestore *rest
 {
 	const HaSaved *saved = &restore->saved;
 	const char *members = saved->part[HA_SAVED_MEMBERS];
-	HaCreateOrigin origin = origin_of(cluster, restore);
+	bool is_recovered = restore->use == HA_RESTORE_LOST_CLUSTER;
 	HaPath old_name = ha_saved_setting(saved, "cluster_name");
 	HaPath sync = ha_saved_fact(saved, "sync");
-	HaPath web = origin.is_recovered ? web_address(cluster, saved) : (HaPath){""};
+	HaPath web = is_recovered ? web_address(cluster, saved) : (HaPath){""};
 	Arguments arguments = {.word = {"create"}, .count = 1};
 	Arguments copy;
 	int code;
@@ -250,11 +235,8 @@ ha_restore_cluster_create(const HaRestoreCluster *cluster, const HaRestore *rest
 		add_word(&arguments, "--no-tls");
 	for (int i = 0; i < cluster->more_count; i++)
 		add_word(&arguments, cluster->more[i]);
-	if (origin.is_recovered && members != NULL &&
-		!ha_files_write_line(restore->data.text, HA_SAVED_FORMER_FILE, members))
-		ha_command_say("could not write " HA_SAVED_FORMER_FILE ", so specify --priority when the nodes join");
 	copy = arguments; /* Reading the options can reorder them. */
-	code = ha_cmd_create_restored(&origin, copy.count, (char **) copy.word);
-	tell_outcome(code, restore, &origin, &arguments);
+	code = (is_recovered ? ha_cmd_create_as_owner : ha_cmd_create)(copy.count, (char **) copy.word);
+	tell_outcome(code, restore, &arguments);
 	return code;
 }

@@ -55,7 +55,7 @@ $backup->sql('INSERT INTO t DEFAULT VALUES');
 $backup->until_received;
 is($backup->ask_at($between, "SELECT current_setting('work_mem') || ' ' || count(md5) FROM indexed"), '32MB 20000',
 	'a restore has the settings of its target, and prefers a sound backup');
-like($backup->{said}, qr/changes made after .* pg_hba.conf, are not restored/, 'and says what it lacks');
+like($backup->{said}, qr/pg_hba.conf and pg_ident.conf of the leader n1 are restored/, 'and says whose files it has');
 
 my $node = $cluster->add_node('n2');
 $cluster->run_ok(qw(pg_haops join --name n2 --data), $cluster->data('n2'), '--key', $cluster->key, '--through',

@@ -170,6 +170,18 @@ is(in_shop("SET test.setup = on; INSERT INTO shop.payments DEFAULT VALUES;
 	SELECT string_agg(note, ' ' ORDER BY id), (SELECT relforcerowsecurity FROM pg_class WHERE relname = 'payments')
 	FROM shop.payments"), 'old old new new|t', 'new rows stay, and triggers fire for new rows only');
 is(in_shop($published), 4, 'subscribers get the truncated rows again');
+
+in_shop($_) for <<'SQL', 'DROP SCHEMA hr CASCADE; TRUNCATE dept CASCADE; ALTER TABLE dept ALTER size TYPE int';
+CREATE SCHEMA hr; CREATE TABLE hr.pay (id int); ALTER DEFAULT PRIVILEGES GRANT ALL ON SCHEMAS TO clerk;
+CREATE TABLE dept (id int PRIMARY KEY, boss int, size numeric); INSERT INTO dept VALUES (1, 1, 1.5);
+CREATE TABLE emp (id int PRIMARY KEY, dept int REFERENCES dept); INSERT INTO emp VALUES (1, 1);
+ALTER TABLE dept ADD FOREIGN KEY (boss) REFERENCES emp;
+SQL
+$backup->until_received;
+psql((export('hr.pay'))[0]);
+is(in_shop("SELECT has_schema_privilege('clerk', 'hr', 'USAGE')"), 'f', 'a restored schema grants nothing new');
+like((psql((export('dept'))[0]))[1], qr/part of a cycle.*column size had the type numeric.*restored 1 rows/s,
+	'a cycle of foreign keys and a changed type are warnings');
 is(join('', glob($backup->dir . '/scratch/*')), '', 'the scratch directory is empty');
 
 my $until = $backup->now;

@@ -60,32 +60,36 @@ subtest 'refusals' => sub {
 # The stand-in for ssh runs its command on this machine.
 $cluster->power_off('n2');
 $backup->stop;
-File::Path::remove_tree("$dir/n2");
+mkdir "$dir/n1.before-restore";
 mkdir "$dir/bin";
 HaBackup::write_file("$dir/bin/ssh", qq{#!/bin/sh\nfor last; do :; done\nexec sh -c "\$last"\n});
 chmod 0755, "$dir/bin/ssh";
 local $ENV{PATH} = "$dir/bin:$ENV{PATH}";
 
 subtest 'the first machine' => sub {
-	my ($status, undef, $said) = recover("elsewhere:$dir/nothing", '--replace');
+	my (undef, undef, $said) = recover("elsewhere:$dir/nothing", '--replace');
 
 	like($said, qr/elsewhere could not send the backup/, 'a wrong path is an error');
-	($status, undef, $said) = recover("elsewhere:$dir/repository", '--replace', '--', '--log', "$dir/n1.log", '--set',
-		'shared_buffers=16MB');
-	is($status, 0, 'one command recovers the cluster') or diag $said;
+	(undef, undef, $said) = recover("elsewhere:$dir/repository", '--replace', '--', '--log', "$dir/n1.log", '--set',
+		'shared_buffers=16MB', '--set', 'work_mem=wrong');
+	my ($rest) = $said =~ /continue with (pg_haops create .*) --set \S*wrong\S*$/m;
+	ok(defined $rest, 'after a wrong option the command says how to continue') or return diag $said;
+	$cluster->run_ok('sh', '-ec', $rest);
+	is($cluster->until_writable(60, 'n1'), 'n1', 'and that completes the recovery');
 	is($cluster->sql('n1', 'SELECT count(*) FROM t'), 100, 'with its rows');
 	is($cluster->sql('n1', $settings), $production, 'its settings');
 	is($cluster->sql('n1', 'SHOW cluster_name'), 'story', 'its name');
 	is($cluster->sql('n1', "SELECT count(*) FROM pg_hba_file_rules WHERE user_name[1] ~ 'tenant'"), 3000, 'its rules');
 	like(HaBackup::read_file("$dir/n1/pg_hba.conf"), qr/^# the shop$/m, 'with their comments');
 	is($cluster->sql('n1', 'SELECT sys_name FROM pg_ident_file_mappings'), 'a b', 'and its map');
-	is(join(' ', map { s{.*/}{}r } glob "$dir/n1.[br]*"), 'n1.before-restore', 'only the old directory is kept');
+	is(join(' ', map { s{.*/}{}r } glob "$dir/n1.[br]*"), 'n1.before-restore n1.before-restore.2',
+		'only the old directories are kept');
 };
 
 subtest 'the other machines' => sub {
 	$cluster->run_ok('sh', '-ec', 'cat "$0" | pg_haops join --key - "$@"', $cluster->key, '--data', "$dir/n2", '--name',
 		'n2', '--through', $cluster->place('n1', 'peer'), '--address', $cluster->place('n2', 'port'), '--peer',
-		$cluster->place('n2', 'peer'), '--start', '--log', "$dir/n2.log");
+		$cluster->place('n2', 'peer'), '--start', '--replace', '--log', "$dir/n2.log");
 	is($cluster->sql('n1', "SELECT string_agg(priority::text, ',' ORDER BY member) FROM haops.cluster"), '120,40',
 		'the nodes have their priorities');
 	like(($cluster->run('pg_haops', 'status', '--wide', '--data', "$dir/n1"))[1], qr/n2 .*clone-from/, 'and tags');
