@@ -128,7 +128,7 @@ static const char additions[] =
 	" FROM pg_publication_namespace JOIN pg_publication p ON p.oid = pnpubid\n"
 	" WHERE pnnspid IN (SELECT relnamespace FROM pg_class WHERE oid = ANY (:'tables'));\n"
 	"SELECT DISTINCT format(:'step', 'publications', 'false', format(:'warn', format(\n"
-	" 'the table is no longer part of subscription %I; empty it, and run ALTER SUBSCRIPTION %1$I REFRESH PUBLICATION',\n"
+	" 'the table is no longer in subscription %I; empty it, and run ALTER SUBSCRIPTION %1$I REFRESH PUBLICATION',\n"
 	" subname)), NULL) FROM pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid\n"
 	" WHERE srrelid = ANY (:'tables');\n";
 
