@@ -191,7 +191,8 @@ write_settings(const HaSaved *saved, const HaLocal *local, HaTeller teller, HaFa
 	ok = merged != NULL && file != NULL && block_file != NULL && fputs(merged, file) >= 0;
 	if (ok)
 		add_machine_lines(saved, local, file, block_file);
-	ok = (file == NULL || fclose(file) == 0) & (block_file == NULL || fclose(block_file) == 0) && ok &&
+	ok = (file == NULL || fclose(file) == 0) && ok;
+	ok = (block_file == NULL || fclose(block_file) == 0) && ok &&
 		ha_conffile_add(block, sizeof(block), "include_if_exists", ha_settings_path(local->config, ledger.text));
 	ok = replace_file(local, "postgresql.conf", ok ? text : NULL, fault) &&
 		ha_conffile_set_block(ha_path("%s/postgresql.conf", local->config).text, block, HA_CONF_END, fault);
