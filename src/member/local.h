@@ -28,6 +28,7 @@
 #define HA_LOCAL_AUTO_CLONES "auto_clones" /* how many tries pg_haops.auto_clone has used up (rejoin/rejoin.h) */
 #define HA_LOCAL_REJOINED "rejoined"	   /* one line: what came of a rejoin; the server tells it as an event */
 #define HA_LOCAL_REQUESTS "requests"	   /* a line for each change made to the stopped member; told the same way */
+#define HA_LOCAL_RESUME "resume"		   /* the pause of automatic failover ends when this member leads again */
 #define HA_LOCAL_REJOIN_FAILED \
 	"rejoin_failed" /* how often in a row it could not be done, and why; the next try waits accordingly */
 
@@ -93,7 +94,7 @@ extern bool ha_local_make_state(const HaLocal *local, HaFault *fault);
 
 /*
  * For the audit trail, when a stopped member is changed: its server tells `what`, who and when at its next start.
- * `host` and `member` are NULL except for HA_EV_OFFLINE_ADDRESS.
+ * `host` and `member` are NULL except for HA_EV_OFFLINE_ADDRESS. HA_EV_OFFLINE_MAJOR has its version in `host`.
  */
 extern bool
 ha_local_note_request(const HaLocal *local, HaEventCode what, const char *host, const char *member, HaFault *fault);

@@ -466,7 +466,8 @@ goes_back(const HaHard *was, const HaHard *now)
 {
 	if (!ha_uuid_equal(&was->cluster, &now->cluster) || was->id != now->id ||
 		!ha_uuid_equal(&was->incarnation, &now->incarnation) ||
-		(was->system_id != 0 && was->system_id != now->system_id))
+		(was->system_id != 0 && was->system_id != now->system_id &&
+		 ha_history_generation(&was->history) == ha_history_generation(&now->history)))
 		return true;
 	if (now->term < was->term || now->run < was->run)
 		return true;

@@ -138,8 +138,6 @@ check_reply_head(const HaSession *session, const HaSelf *self, const HaFrameHead
 		return HA_FRAME_BAD_HEAD;
 	if (!uuid_zero(&self->cluster) && !ha_uuid_equal(&head->cluster, &self->cluster))
 		return HA_FRAME_REFUSED_CLUSTER;
-	if (head->system_id != 0 && self->system_id != 0 && head->system_id != self->system_id)
-		return HA_FRAME_REFUSED_SYSTEM;
 	return HA_FRAME_OK;
 }
 
@@ -190,8 +188,6 @@ check_hello(const HaSelf *self, const HaFrameHead *head, const HaHello *hello, u
 		return HA_FRAME_REFUSED_VERSION;
 	if (!ha_uuid_equal(&head->cluster, &self->cluster) && !(from_operator && uuid_zero(&head->cluster)))
 		return HA_FRAME_REFUSED_CLUSTER;
-	if (head->system_id != 0 && self->system_id != 0 && head->system_id != self->system_id)
-		return HA_FRAME_REFUSED_SYSTEM;
 	if (head->from.id == self->identity.id || is_other_life(self, &head->from))
 		return HA_FRAME_REFUSED_MEMBER;
 	if (head->to != self->identity.id && !(from_operator && head->to == 0))

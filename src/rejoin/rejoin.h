@@ -25,6 +25,7 @@ typedef struct HaRejoinOrder
 	bool auto_clone;  /* the same for a rewind that was begun, and can't be completed */
 	bool commanded;	  /* a person has asked for it, so WAL that can't be kept does not stop it */
 	bool stays;		  /* what was begun is tried again until it is done or interrupted */
+	bool changes_major; /* The programs are of the leader's version, and the data is not. */
 	HaUs patience_us; /* how long a leader is waited for */
 } HaRejoinOrder;
 

@@ -64,6 +64,10 @@ await_until(HaRejoin *r, HaUs until_us)
 							"member %u was the leader of an earlier term, and has not yet learned that it was "
 							"replaced",
 							(unsigned) r->leader.id);
+		if (ha_history_generation(&r->leader.config.history) != ha_history_generation(&r->store.hard.history) &&
+			!r->order->changes_major)
+			return ha_fault(r->fault, "run pg_haops upgrade --major with the programs of the leader's version",
+							"the leader has another major version of PostgreSQL than this member");
 		if (r->leader.config.checkpoint_term == r->leader.term && r->leader.id != r->store.hard.id &&
 			ha_rejoin_leader(r) != NULL)
 		{

@@ -37,6 +37,7 @@ ha_rejoin_save(HaRejoin *r)
 		return ha_local_store_fault(r->local, error, r->fault);
 	hard = r->store.hard;
 	hard.history = r->leader.config.history;
+	hard.system_id = r->leader.system_id;
 	if (r->leader.term > hard.term)
 	{
 		hard.term = r->leader.term;
@@ -286,8 +287,8 @@ clone_copy(HaRejoin *r)
 	ha_places_forget(&clone);
 	if (!ok)
 		return false;
-	return control.system_id == r->store.hard.system_id ||
-		ha_fault(r->fault, NULL, "the copy has a different database system identifier than this member");
+	return control.system_id == r->leader.system_id ||
+		ha_fault(r->fault, NULL, "the copy has a different database system identifier than the leader");
 }
 
 static unsigned
@@ -366,7 +367,7 @@ ha_rejoin_clone(HaRejoin *r)
 		return hold(r);
 	}
 	ha_files_remove(r->local->state, HA_LOCAL_NEEDS_CLONE);
-	if (!r->leader.config.rule.sync) /* else the data quorum keeps old data from being elected */
+	if (!r->leader.config.rule.sync && !r->order->changes_major) /* else R15 or R58 keeps old data from an election */
 		ha_files_write_line(r->local->state, HA_LOCAL_GIVEN_UP, "a clone has begun");
 	ha_rejoin_tell(r, "cloning from %s", ha_rejoin_leader(r)->name);
 	if (!clone_copy(r))

@@ -10,12 +10,12 @@
 
 #include "common/files.h"
 #include "libpq/libpq-be.h"
+#include "member/local.h"
 #include "runtime/server/guc.h"
 #include "runtime/server/requests.h"
 #include "runtime/server/shmem.h"
 #include "storage/ipc.h"
 
-#define RESUME_FILE "resume"
 #define RESUME_LIMIT_MS 1000
 
 static void
@@ -32,7 +32,7 @@ ha_planned_stop_carry_out(const char *argument)
 
 	if (strcmp(argument, "check") == 0)
 		return;
-	ha_guc_state_path(RESUME_FILE, path);
+	ha_guc_state_path(HA_LOCAL_RESUME, path);
 	if (strcmp(argument, "stop and resume") == 0 && !ha_files_write(path, "", 0, 0600))
 		ereport(ERROR, errcode_for_file_access(), errmsg("could not write \"%s\": %m", path));
 	ereport(LOG, errmsg("pg_haops: the whole cluster is being stopped, by a command from %s", MyProcPort->remote_host));
@@ -50,7 +50,7 @@ ha_planned_stop_look(void)
 
 	if (has_looked && !resumes)
 		return;
-	ha_guc_state_path(RESUME_FILE, path);
+	ha_guc_state_path(HA_LOCAL_RESUME, path);
 	has_looked = true;
 	resumes = ha_files_exists(path);
 	if (!resumes || !ha_shmem_status(&status) || !status.has_config)

@@ -3,6 +3,7 @@
  */
 #include "consensus/pure/candidate.h"
 
+#include "consensus/pure/generation.h"
 #include "consensus/pure/leadership.h"
 #include "consensus/pure/lineage.h"
 #include "consensus/pure/loss_bound.h"
@@ -62,7 +63,9 @@ ha_candidate_eligible(const HaNode *node)
 	const HaPg *pg = &node->pg;
 	uint32_t accepted = node->token.term != 0 ? HA_BLOCKS_DRAWBACK : 0; /* the leader chose it all the same */
 
-	if (node->yield_us != 0 && node->now.boot_us - node->yield_us < YIELD_TIMEOUTS * ha_node_timeout_us(node))
+	if (ha_generation_is_going_back(node))
+		accepted = HA_BLOCKS_GOING_BACK;
+	else if (node->yield_us != 0 && node->now.boot_us - node->yield_us < YIELD_TIMEOUTS * ha_node_timeout_us(node))
 		return false;
 	if (node->failed_us != 0 && node->now.boot_us - node->failed_us < FAILED_TIMEOUTS * ha_node_timeout_us(node))
 		return false;
@@ -158,6 +161,8 @@ ask(HaNode *node, HaEffects *fx)
 
 	m->term = node->proposed;
 	m->position = vote ? node->claimed : ha_node_position(node);
+	if (ha_generation_is_going_back(node))
+		m->position.wal_term = node->proposed;
 	m->priority = self != NULL ? self->priority : 0;
 	m->token = node->token;
 	m->received_lsn = ha_node_received(node).lsn;
@@ -229,6 +234,8 @@ has_quorum(const HaNode *node)
 static bool
 won(const HaNode *node)
 {
+	if (ha_generation_is_going_back(node))
+		return has_quorum(node);
 	if (!ha_loss_accepts_self(node) || ha_loss_in_doubt(node))
 		return false;
 	if (consulted(node) != 0 && ha_lineage_lacks_shown(node))
@@ -274,7 +281,7 @@ stands_back(const HaNode *node)
 	bool early = (rivals(node) & ~node->answered) != 0 &&
 		node->now.boot_us < node->phase_until_us - prevote_us(node) / 2;
 
-	if (node->token.term != 0)
+	if (node->token.term != 0 || ha_generation_is_going_back(node))
 		return false;
 	if (awaits_leader_after_outage(node))
 		return true;
@@ -515,6 +522,8 @@ ha_candidate_timeout_now(HaNode *node, HaEffects *fx, const HaMessage *m)
 	if (m->term != node->hard.term || node->leader != m->from || node->role != HA_ROLE_FOLLOWER)
 		return;
 	if (!ha_node_token_frees(node, token) || !ha_until_over(node->lockout_until, node->now))
+		return;
+	if ((m->blocks & HA_BLOCK_OTHER_GENERATION) != 0 && !ha_generation_go_back(node))
 		return;
 	node->token = token;
 	if (ha_candidate_eligible(node))

@@ -3,6 +3,7 @@
  */
 #include "consensus/pure/change.h"
 
+#include "consensus/pure/generation.h"
 #include "consensus/pure/leadership.h"
 #include "consensus/pure/lineage.h"
 #include "consensus/pure/round.h"
@@ -35,7 +36,7 @@ learner_ready(const HaNode *node, HaId id)
 
 	if (!ha_node_alive(node, id) || ha_version_compare(peer->stored, node->hard.config.version) != 0)
 		return false;
-	if (!ha_set_has(ha_config_data(&node->hard.config), id))
+	if (!ha_set_has(ha_config_data(&node->hard.config), id) || (node->hands_back && id == node->borrower))
 		return true;
 	return ha_node_peer_holds(node, id,
 							  node->pg.flush_lsn > LEARNER_LAG_BYTES_MAX ? node->pg.flush_lsn - LEARNER_LAG_BYTES_MAX :
@@ -381,6 +382,8 @@ carry_out(HaNode *node, HaEffects *fx, const HaRequest *request)
 
 	if (request->kind == HA_REQUEST_FORCE)
 		return force(node, fx);
+	if (request->kind == HA_REQUEST_GO_BACK && request->member.id == node->hard.id)
+		return node->leader == 0 && ha_generation_go_back(node) ? HA_ANSWER_DONE : HA_ANSWER_NOT_READY;
 	if (!leading)
 		return node->role == HA_ROLE_TRANSFERRING ? HA_ANSWER_BUSY : HA_ANSWER_NOT_LEADER;
 	if (busy(node))
@@ -392,6 +395,8 @@ carry_out(HaNode *node, HaEffects *fx, const HaRequest *request)
 		case HA_REQUEST_DROP_MEMBER:
 			return drop_member(node, request);
 		case HA_REQUEST_TRANSFER:
+		case HA_REQUEST_GO_BACK:
+			node->hands_back = request->kind == HA_REQUEST_GO_BACK;
 			return ha_transfer_request(node, fx, request);
 		case HA_REQUEST_SET_VOTE:
 			return set_vote(node, fx, request);

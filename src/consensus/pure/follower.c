@@ -154,6 +154,7 @@ ha_follower_heartbeat(HaNode *node, HaEffects *fx, const HaMessage *m)
 	ha_loss_heartbeat(node, m);
 	tell_leader(node, fx, m->election_timeout_ms);
 	node->attempts = 0;
+	node->back_until_us = 0;
 	node->campaign_us = HA_US_NEVER;
 	node->yield_us = node->pg.no_wal || node->pg.unreached ? node->now.boot_us : 0;
 	node->lost_us = node->behind_us = node->refused_us = node->failed_us = node->reconnected_us = 0;
@@ -276,6 +277,14 @@ leader_knows(const HaNode *node)
 static void
 follow(HaNode *node, HaEffects *fx)
 {
+	/* R58: only an operator replaces data of another generation, because it may be the way back. */
+	if (node->pg.blocks & HA_BLOCK_OTHER_GENERATION)
+	{
+		node->upstream = 0;
+		if (node->pg.state == HA_PG_PRIMARY)
+			rejoin(node, fx, (HaComparison){HA_LINEAGE_STREAM, 0});
+		return;
+	}
 	if (node->hard.joined_term != node->hard.term)
 	{
 		node->upstream = 0;

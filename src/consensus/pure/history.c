@@ -40,7 +40,10 @@ ha_history_append(HaHistory *history, HaHistoryEntry entry)
 	(void) last;
 	if (history->count == HA_HISTORY_MAX)
 	{
-		memmove(&history->entry[0], &history->entry[1], sizeof(HaHistoryEntry) * (HA_HISTORY_MAX - 1));
+		uint32_t oldest = ha_history_generation(history) != 0 ? 1 : 0;
+
+		memmove(&history->entry[oldest], &history->entry[oldest + 1],
+				sizeof(HaHistoryEntry) * (HA_HISTORY_MAX - 1 - oldest));
 		history->count--;
 	}
 	history->entry[history->count++] = entry;
@@ -147,7 +150,7 @@ ha_history_compare(const HaHistory *own, HaLsn own_lsn, HaTli own_tli, HaLsn own
 		if (find_entry(leader, &own->entry[i]) >= 0)
 			common = &own->entry[i];
 	}
-	if (common == NULL)
+	if (common == NULL || (common == own->entry && ha_history_generation(own) != 0))
 		return clone;
 	if (common < held)
 		stray = common + 1;

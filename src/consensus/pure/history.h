@@ -7,6 +7,9 @@
  *
  * The oldest entry of a new cluster is (0, timeline, 0): the WAL from before the first election. When a history grows
  * beyond HA_HISTORY_MAX its oldest entry is dropped.
+ *
+ * After a major upgrade a history begins with a root, (0, timeline, LSN of the last record before the upgrade). The
+ * root holds no WAL and is never dropped. Its timeline number is that of the generation (generation.h).
  */
 #ifndef HA_CONSENSUS_PURE_HISTORY_H
 #define HA_CONSENSUS_PURE_HISTORY_H
@@ -51,6 +54,14 @@ static inline const HaHistoryEntry *
 ha_history_last(const HaHistory *history)
 {
 	return history->count == 0 ? NULL : &history->entry[history->count - 1];
+}
+
+/* This function returns 0 for a history that has seen no major upgrade. */
+static inline HaTli
+ha_history_generation(const HaHistory *history)
+{
+	return history->count > 0 && history->entry[0].term == 0 && history->entry[0].start != 0 ? history->entry[0].tli :
+																							   0;
 }
 
 /* The timeline that the last byte before lsn belongs to (the last with start < lsn), NULL when none. */

@@ -63,6 +63,8 @@ ha_invariant_violated(const HaNode *node, bool persist)
 		return "only a leader changes the configuration";
 	if (node->upstream != 0 && (leads || node->vote_pending || node->phase > HA_PHASE_PREVOTE))
 		return "a member receives no WAL while it votes, campaigns or leads";
+	if ((node->pg.blocks & HA_BLOCK_OTHER_GENERATION) != 0 && leads)
+		return "a member of another generation does not lead";
 	if (persist)
 		violated = of_hard_state(node);
 	return violated == NULL && leads ? of_leader(node) : violated;

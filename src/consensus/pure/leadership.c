@@ -3,6 +3,8 @@
  */
 #include "consensus/pure/leadership.h"
 
+#include "consensus/pure/generation.h"
+
 /* R48: otherwise the last leader would vote again, and the loss of either would stop the writes. */
 static void
 take_only_vote(HaConfig *config, HaId leader)
@@ -51,6 +53,7 @@ ha_leadership_begin(HaNode *node, HaEffects *fx)
 	node->drop_id = 0;
 	node->borrower = 0;
 	node->target = 0;
+	node->back_until_us = 0;
 	node->fenced = false;
 	node->open_lsn = 0;
 	node->ages.old_lsn = 0;
@@ -59,6 +62,8 @@ ha_leadership_begin(HaNode *node, HaEffects *fx)
 	/* R17: whatever becomes of this term, no later leader takes the number of its timeline. */
 	if (node->role == HA_ROLE_ELECTED && node->hard.config.tli_max < node->pg.archived_tli)
 		node->hard.config.tli_max = node->pg.archived_tli;
+	if (node->role == HA_ROLE_ELECTED && node->hard.config.tli_max < ha_history_generation(&node->hard.history))
+		node->hard.config.tli_max = ha_history_generation(&node->hard.history);
 	if (node->role == HA_ROLE_ELECTED)
 		node->hard.config.tli_max++;
 	if (node->role == HA_ROLE_ELECTED && ha_config_manual(&node->hard.config))
@@ -106,6 +111,7 @@ ha_leadership_write(HaNode *node, HaEffects *fx)
 		return;
 	config->version.number++;
 	config->leader = node->hard.id;
+	ha_generation_compare(node);
 	fx->persist = true;
 	node->write_pending = true;
 	node->next_heartbeat_us = node->now.boot_us;

@@ -112,6 +112,10 @@ ha_lineage_undecided(const HaNode *node)
 void
 ha_lineage_own_up(HaNode *node, HaTerm term)
 {
-	if (ha_node_foreign(node))
-		node->hard.history = (HaHistory){.count = 1, .entry = {{term, node->pg.tli, 0}}};
+	HaHistory *history = &node->hard.history;
+
+	if (!ha_node_foreign(node))
+		return;
+	history->count = ha_history_generation(history) != 0 ? 1 : 0;
+	ha_history_append(history, (HaHistoryEntry){term, node->pg.tli, history->count != 0 ? history->entry[0].start : 0});
 }

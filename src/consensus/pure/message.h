@@ -99,6 +99,9 @@ typedef struct HaToken
 #define HA_BLOCK_LOGINS_REJECTED 0x8000000
 #define HA_BLOCKS_NO_LOGINS (HA_BLOCK_LOGINS_HANG | HA_BLOCK_LOGINS_REJECTED)
 
+/* Its data is from the other side of a major upgrade (R58). The core sets this bit itself. */
+#define HA_BLOCK_OTHER_GENERATION 0x10000000
+
 /* In the answer to a pre-vote only: it has not reached the end of its WAL since its start. */
 #define HA_BLOCK_RECOVERING 0x400
 

@@ -3,6 +3,8 @@
  */
 #include "consensus/pure/node_parts.h"
 
+#include "consensus/pure/generation.h"
+
 /* ---- Questions ---- */
 
 bool
@@ -255,6 +257,7 @@ ha_node_adopt_config(HaNode *node, HaEffects *fx, const HaConfig *config)
 	if (ha_version_compare(config->version, node->hard.config.version) <= 0 || !ha_config_valid(config))
 		return;
 	node->hard.config = *config;
+	ha_generation_compare(node);
 	node->granted &= config->voters | config->voters_previous; /* who granted may have lost its vote since */
 	if (config->version.term > node->term_seen)
 		node->term_seen = config->version.term;
@@ -293,6 +296,9 @@ ha_node_start(HaNode *node, const HaHard *hard, HaTimes times, HaNow now, uint64
 	node->now = now;
 	ha_prng_seed(&node->prng, seed);
 	node->lockout_until = ha_until(now, (HaUs) lockout_ms * HA_US_PER_MS);
+	if (ha_generation_is_beginning(hard))
+		node->lockout_until = ha_until(now, 0); /* It was the leader, and has answered no heartbeat since (R10). */
+	ha_generation_compare(node);
 	node->campaign_us = HA_US_NEVER;
 	node->role_until_us = HA_US_NEVER;
 	node->next_heartbeat_us = now.boot_us;

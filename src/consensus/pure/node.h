@@ -217,6 +217,7 @@ typedef struct HaNode
 	HaUs campaign_us;	  /* when to campaign next, HA_US_NEVER = not decided */
 	bool campaign_at_end; /* campaign as soon as the stopping leader's last WAL has arrived */
 	uint32_t attempts;	  /* campaigns since the last leader was heard */
+	HaUs back_until_us;	  /* Until then it may campaign from the previous generation (R59). */
 	HaPhase phase;
 	HaUs phase_until_us;
 	HaUs ask_us; /* when those who have not granted are asked again; a follower: when it asks around */
@@ -253,6 +254,7 @@ typedef struct HaNode
 	HaId target;		/* of the switchover */
 	HaLsn transfer_lsn; /* what the target must hold; 0 = commits are still in flight */
 	bool transfer_sent;
+	bool hands_back;			/* The switchover goes to the previous generation (R59). */
 	bool opened;				/* it accepted writes before the switchover */
 	HaId borrower;				/* gets a vote for the switchover that was requested (R48), 0 = nobody */
 	HaUs borrower_us;			/* since when */

@@ -28,7 +28,8 @@ typedef enum HaRequestKind
 	HA_REQUEST_PARTITION,
 
 	/* For the core, from protocol 3 on. */
-	HA_REQUEST_SET_VOTE /* member.id; of member.flags HA_MEMBER_NO_VOTE */
+	HA_REQUEST_SET_VOTE, /* member.id; of member.flags HA_MEMBER_NO_VOTE */
+	HA_REQUEST_GO_BACK	 /* member.id (R59); for the leader, or for that member if there is no leader */
 } HaRequestKind;
 
 #define HA_ASKER_SIZE 128

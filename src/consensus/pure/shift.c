@@ -25,7 +25,8 @@ has_grace(const HaNode *node, const HaPeer *peer)
 		ha_position_compare(peer->position, node->claimed) > 0;
 	HaUs sooner_us = ahead || (peer->blocks & HA_BLOCK_INCONSISTENT) ? 3 * ha_node_timeout_us(node) / 2 : 0;
 
-	return node->now.boot_us < node->grace_us - sooner_us && !(peer->blocks & HA_BLOCK_BEING_COPIED);
+	return node->now.boot_us < node->grace_us - sooner_us &&
+		!(peer->blocks & (HA_BLOCK_BEING_COPIED | HA_BLOCK_OTHER_GENERATION));
 }
 
 /* May this member be in the synchronous set? It is alive, and holds this term's WAL or still has time to join it. */

@@ -3,6 +3,7 @@
  */
 #include "consensus/pure/transfer.h"
 
+#include "consensus/pure/generation.h"
 #include "consensus/pure/leadership.h"
 #include "consensus/pure/loss_bound.h"
 
@@ -15,6 +16,9 @@ fit(const HaNode *node, HaId id, uint32_t accepted)
 {
 	const HaPeer *peer = &node->peer[id];
 
+	if (node->hands_back)
+		return ha_config_may_succeed(&node->hard.config, id) && ha_node_alive(node, id) &&
+			(peer->blocks & HA_BLOCK_OTHER_GENERATION) != 0 && (peer->blocks & ~(uint32_t) HA_BLOCKS_GOING_BACK) == 0;
 	return id != node->hard.id && ha_config_may_succeed(&node->hard.config, id) && ha_node_alive(node, id) &&
 		peer->joined_term == node->hard.term && (peer->blocks & ~accepted) == 0 && !peer->primary;
 }
@@ -81,6 +85,8 @@ ha_transfer_request(HaNode *node, HaEffects *fx, const HaRequest *request)
 	const HaConfig *config = &node->hard.config;
 	HaId target = request->member.id != 0 ? request->member.id : best_target(node, 0);
 
+	if (node->hands_back && request->member.id == 0)
+		return HA_ANSWER_NO_SUCH_MEMBER;
 	if (ha_set_has(config->voters, target) || !fit(node, target, 0) || config->paused)
 		return ha_transfer_begin(node, fx, target, 0);
 	if (node->pg.told_blocks & HA_BLOCK_MISCONFIGURED)
@@ -115,7 +121,7 @@ take_back(HaNode *node, HaEffects *fx)
 	ha_node_note(node, fx, HA_NOTE_TRANSFER_ABORTED, node->target);
 	ha_node_move(node, fx, node->opened ? HA_TRIGGER_TAKEN_BACK : HA_TRIGGER_WITHHELD);
 	node->target = 0;
-	node->transfer_sent = false;
+	node->transfer_sent = node->hands_back = false;
 	node->floor_us = node->round_us + 1;
 	node->next_heartbeat_us = node->majority_us = node->now.boot_us;
 	node->lull_us = 0; /* no heartbeats were sent meanwhile */
@@ -184,7 +190,8 @@ hand_over(HaNode *node, HaEffects *fx)
 {
 	HaMessage *m;
 
-	if (node->transfer_sent || node->transfer_lsn == 0 || !ha_node_peer_holds(node, node->target, node->transfer_lsn))
+	if (node->transfer_sent || node->transfer_lsn == 0 ||
+		(!node->hands_back && !ha_node_peer_holds(node, node->target, node->transfer_lsn)))
 		return;
 	if (!node->gate.silent)
 	{
@@ -198,6 +205,7 @@ hand_over(HaNode *node, HaEffects *fx)
 	m = ha_node_send(node, fx, ha_set_of(node->target), HA_MESSAGE_TIMEOUT_NOW);
 	m->round_us = node->round_us;
 	m->position = (HaPosition){node->hard.term, node->transfer_lsn};
+	m->blocks = node->hands_back ? HA_BLOCK_OTHER_GENERATION : 0;
 	node->transfer_sent = true;
 	node->role_until_us = node->now.boot_us + TRANSFER_SENT_TIMEOUT_US;
 }
@@ -209,6 +217,7 @@ ha_transfer_progress(HaNode *node, HaEffects *fx)
 
 	if (node->borrower != 0)
 		await_borrower(node, fx);
+	node->hands_back &= node->borrower != 0 || node->role == HA_ROLE_TRANSFERRING;
 	/* Commits with synchronous_commit = off reach the disk only after the first resignation. */
 	if (node->role == HA_ROLE_RESIGNED && node->resigned_lsn != 0 && ha_loss_require_all(node))
 		send_resignation(node, fx, node->resigned_lsn);

@@ -82,12 +82,13 @@ gives_way(const HaNode *node, const HaMessage *m)
 
 /*
  * R14: this member is being rewound or cloned, or its WAL ends before its data is consistent, or earlier than it
- * did. It may have acknowledged more than it can show, and can't lead with any of it.
+ * did. It may have acknowledged more than it can show, and can't lead with any of it. R58: nor does WAL of another
+ * generation count.
  */
 static bool
 incomplete(const HaNode *node)
 {
-	return (node->pg.blocks & HA_BLOCK_DATA_OLDER) != 0 ||
+	return (node->pg.blocks & (HA_BLOCK_DATA_OLDER | HA_BLOCK_OTHER_GENERATION)) != 0 ||
 		((node->pg.blocks & HA_BLOCK_INCONSISTENT) != 0 && node->pg.settled);
 }
 
@@ -102,7 +103,8 @@ end_unknown_for_long(const HaNode *node)
 static HaPosition
 told_position(const HaNode *node, const HaMessage *m, HaRefusal why)
 {
-	if ((why == HA_REFUSAL_NONE && end_unknown_for_long(node)) || (node->pg.blocks & HA_BLOCK_DATA_OLDER))
+	if ((why == HA_REFUSAL_NONE && end_unknown_for_long(node)) ||
+		(node->pg.blocks & (HA_BLOCK_DATA_OLDER | HA_BLOCK_OTHER_GENERATION)))
 		return (HaPosition){0, 0};
 	if (!incomplete(node))
 		return ha_node_position(node);

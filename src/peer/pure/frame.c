@@ -371,7 +371,7 @@ ha_get_message(HaReader *reader, const HaFrameHead *head, HaMessageBox *box)
 static bool
 request_kind_valid(HaRequestKind kind)
 {
-	return (uint32_t) kind >= HA_REQUEST_ADD_MEMBER && (uint32_t) kind <= HA_REQUEST_SET_VOTE;
+	return (uint32_t) kind >= HA_REQUEST_ADD_MEMBER && (uint32_t) kind <= HA_REQUEST_GO_BACK;
 }
 
 void

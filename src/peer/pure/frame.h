@@ -58,7 +58,7 @@ typedef enum HaFrameError
 	HA_FRAME_OK = 0,
 	HA_FRAME_REFUSED_VERSION = 1, /* no version of the protocol in common */
 	HA_FRAME_REFUSED_CLUSTER = 2, /* of another cluster */
-	HA_FRAME_REFUSED_SYSTEM = 3,  /* another PostgreSQL system identifier */
+	HA_FRAME_REFUSED_SYSTEM = 3,  /* another PostgreSQL system identifier; sent up to release 1.1 */
 	HA_FRAME_REFUSED_MEMBER = 4,  /* meant for another member, or from one with the receiver's own number */
 	HA_FRAME_REFUSED_FULL = 5,	  /* too many operators at once */
 	HA_FRAME_REFUSED_KEY = 6,	  /* a witness's key, under another name */

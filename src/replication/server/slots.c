@@ -214,6 +214,16 @@ end_stranger(const HaMember *member, const Found *found)
 	kill(found->user, SIGTERM);
 }
 
+/* R58: it needs no WAL from here until it is copied, and that begins at a later checkpoint. */
+static bool
+is_of_other_generation(const HaStatus *status, const HaMember *member)
+{
+	const HaSummary *summary = ha_status_summary(status, member->id);
+
+	return summary != NULL &&
+		(summary->blocks & (HA_BLOCK_OTHER_GENERATION | HA_BLOCK_BEING_COPIED)) == HA_BLOCK_OTHER_GENERATION;
+}
+
 static void
 make_missing(const HaStatus *status, const Found *found, int count, int room)
 {
@@ -276,6 +286,8 @@ ha_slots_keep(const HaStatus *status)
 			found[i].name[0] = '\0';
 			room++;
 		}
+		else if (is_of_other_generation(status, member))
+			move_slot(&found[i], GetRedoRecPtr());
 		else if (RecoveryInProgress())
 		{
 			move_slot(&found[i], safe_position(status, member));

@@ -23,6 +23,11 @@ static const Block table[] = {
 	 {"its state file was reverted to an older version, so the other members ignore it",
 	  "状态文件被回退到了旧版本，已被其他成员忽略"},
 	 {"remove the member with pg_haops leave, and join it again", "用 pg_haops leave 移除该成员，再重新加入集群"}},
+	{HA_BLOCK_OTHER_GENERATION,
+	 "other_major",
+	 {"it has another major version of PostgreSQL than the leader", "PostgreSQL 主版本与主库不同"},
+	 {"run pg_haops upgrade --major on it with the programs of the leader's version, unless it is your way back",
+	  "如果不需要保留该节点用于回退，请在该节点运行 pg_haops upgrade --major，并指定主库版本的程序目录"}},
 	{HA_BLOCK_NO_RELOAD,
 	 "no_reload",
 	 {"its postmaster does not process configuration reloads", "postmaster 没有处理配置重载"},
@@ -180,7 +185,7 @@ ha_blocks_shown(uint32_t blocks)
 		shown |= blocks & block->mask;
 	if (blocks & HA_BLOCK_NO_RELOAD)
 		shown &= ~(uint32_t) HA_BLOCK_NOT_IN_CHARGE;
-	if (blocks & HA_BLOCK_HELD_UP)
+	if (blocks & (HA_BLOCK_HELD_UP | HA_BLOCK_OTHER_GENERATION))
 		shown &= ~(uint32_t) HA_BLOCK_NO_WAL;
 	return shown;
 }

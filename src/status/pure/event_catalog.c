@@ -247,7 +247,7 @@ ha_event_of_request(const HaRequest *request, const char *member_name)
 		[HA_REQUEST_FORCE] = HA_EV_ASK_FORCE,			[HA_REQUEST_KILL] = HA_EV_ASK_DRILL,
 		[HA_REQUEST_FREEZE] = HA_EV_ASK_DRILL,			[HA_REQUEST_PARTITION] = HA_EV_ASK_DRILL,
 		[HA_REQUEST_RESTART] = HA_EV_ASK_RESTART,		[HA_REQUEST_RESTART_CLOSED] = HA_EV_ASK_RESTART,
-		[HA_REQUEST_CLONE] = HA_EV_ASK_CLONE,
+		[HA_REQUEST_CLONE] = HA_EV_ASK_CLONE,			[HA_REQUEST_GO_BACK] = HA_EV_ASK_GO_BACK,
 	};
 	HaEventCode code = (size_t) request->kind < sizeof(codes) / sizeof(codes[0]) ? codes[request->kind] : HA_EV_UNKNOWN;
 

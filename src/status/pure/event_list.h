@@ -447,6 +447,12 @@
 	  .advice = \
 		  {"The disk may still be full. The server was promoted, so that the alert rule takes over; or the " \
 		   "rule was disabled, or the path is no longer used.", \
-		   "磁盘空间可能仍然不足。该服务器已提升为主库，改由告警规则负责；也可能是规则已停用，或该路径已不再使用。"})
+		   "磁盘空间可能仍然不足。该服务器已提升为主库，改由告警规则负责；也可能是规则已停用，或该路径已不再使用。"}) \
+	X(ASK_GO_BACK, HA_EVENT_KIND_REQUEST, WARNING, \
+	  "going back to the previous major version on member \"%2\"|, requested by %1", \
+	  "在成员 \"%2\" 上回退到上一个主版本|，发起方：%1") \
+	X(OFFLINE_MAJOR, HA_EVENT_KIND_REQUEST, INFO, \
+	  "change to PostgreSQL $3|, requested by %1 at %2, while this member was stopped", \
+	  "改用 PostgreSQL %3|，发起方：%1，时间 %2，当时本节点已停止")
 
 #endif

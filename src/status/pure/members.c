@@ -92,6 +92,8 @@ state_of(const HaStatus *status, const HaMember *member, const HaSummary *summar
 		return HA_STATE_JOINING;
 	if (summary->primary)
 		return HA_STATE_DEPOSED;
+	if (summary->blocks & HA_BLOCK_OTHER_GENERATION)
+		return HA_STATE_BLOCKED;
 	if (is_delayed(member, summary))
 		return HA_STATE_DELAYED;
 	if (summary->joined_term != status->term)

@@ -360,7 +360,7 @@ test_requests_and_replies_return(void **state)
 	assert_string_equal(reply_found.leader_host, "10.0.0.2");
 	assert_int_equal(reply_found.leader_port, 7000);
 
-	bytes[0] = HA_REQUEST_SET_VOTE + 1;
+	bytes[0] = HA_REQUEST_GO_BACK + 1;
 	reader = ha_reader(bytes, writer.used);
 	ha_get_request(&reader, &request_found);
 	assert_true(reader.bad);

@@ -159,8 +159,8 @@ test_refusals_say_why(void **state)
 	assert_int_equal(pass_frame(&i, &a, HA_FRAME_STATUS), HA_FRAME_BAD_ORDER);
 
 	two_members(state);
-	i.self.system_id = 6;
-	assert_int_equal(greet(2), HA_FRAME_REFUSED_SYSTEM);
+	i.self.system_id = 6; /* the other side of a major upgrade */
+	assert_int_equal(greet(2), HA_FRAME_OK);
 	i.self.system_id = 0; /* a witness that does not know it */
 	assert_int_equal(greet(2), HA_FRAME_OK);
 	assert_int_equal(greet(3), HA_FRAME_REFUSED_MEMBER);
