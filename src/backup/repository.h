@@ -23,6 +23,7 @@ typedef struct HaStanza
 	char config[PATH_MAX]; /* empty = pgBackRest's default */
 	int repo;
 	int own_repo; /* the one that the directory remembers; 0 = the directory is new */
+	const char *program; /* NULL = pgbackrest in PATH */
 } HaStanza;
 
 typedef struct HaRepository

@@ -6,6 +6,7 @@
 #include "pgtools/pure/wal_reader.h"
 #include "backup/pure/table_name.h"
 #include "backup/pure/windows.h"
+#include "backup/pure/pgbackrest_config.h"
 #include "backup/pure/pgbackrest_error.h"
 
 #define CHECK(claim) ((claim) ? (void) 0 : abort())
@@ -40,6 +41,18 @@ read_as_table_name(const char *text)
 }
 
 static void
+read_as_pgbackrest_config(const char *text)
+{
+	static HaArchivePush push;
+	const char *value = text;
+	size_t length;
+
+	CHECK(!ha_pgbackrest_parse_archive_push(text, &push) || (push.stanza[0] != '\0' && strchr(text, ';') == NULL));
+	while ((value = ha_pgbackrest_find_data_path(text, "s", value, &length)) != NULL)
+		CHECK(length <= strcspn(value, "\r\n"));
+}
+
+static void
 read_as_text(const char *text)
 {
 	static HaLine line;
@@ -47,6 +60,7 @@ read_as_text(const char *text)
 	char cause[100];
 	HaWalFile file;
 
+	read_as_pgbackrest_config(text);
 	ha_pgbackrest_error(text, cause, sizeof(cause));
 	CHECK(strchr(cause, '\n') == NULL);
 	if (ha_windows_parse_file(text, 1 << 24, &file))

@@ -95,6 +95,8 @@ run(const HaRepository *repository, const char *const *arguments, HaUs limit_us,
 	char *said;
 	HaTask task;
 
+	if (repository->stanza.program != NULL)
+		argv[1] = repository->stanza.program;
 	if (repository->stanza.repo != 0)
 		argv[used++] = repo.text;
 	if (repository->stanza.config[0] != '\0')
