@@ -31,6 +31,7 @@ extern int ha_cmd_tag(int argc, char **argv);
 extern int ha_cmd_vote(int argc, char **argv);
 extern int ha_cmd_consensus(int argc, char **argv);
 extern int ha_cmd_clusters(int argc, char **argv);
+extern int ha_cmd_check_major(int argc, char **argv);
 extern int ha_cmd_relay(int argc, char **argv);
 extern int ha_cmd_restore(int argc, char **argv);
 extern int ha_cmd_config(int argc, char **argv);

@@ -66,6 +66,7 @@ static const struct
 	{"restore", ha_cmd_restore, "restore a server, a cluster or a table",
 	 "restore --dir /backup --to latest -D /srv/restored"},
 	{"drill", ha_cmd_drill, "test a restore or a failover", "drill --fault switchover"},
+	{"check-major", ha_cmd_check_major, NULL},
 	{"move", ha_cmd_address, NULL},
 	{"relay", ha_cmd_relay, NULL},
 	{"send", ha_cmd_send, NULL},

@@ -12,7 +12,6 @@
 
 #include "cli/major/convert_parts.h"
 #include "common/files.h"
-#include "member/stamps.h"
 #include "pgtools/durable.h"
 #include "rejoin/aside.h"
 
@@ -186,8 +185,7 @@ convert(const HaWorkServers *servers, HaTli tli, const HaControl *old, HaFault *
 	if (ok)
 		ha_work_slots_create(servers, slots);
 	PQclear(slots);
-	return ok && ha_work_server_stop(servers->local, HA_WORK_NEW, fault) &&
-		ha_stamps_keep(ha_work_path(servers->local, HA_WORK_NEW).text, servers->major, HA_STAMPS_TAKE, fault);
+	return ok && ha_work_server_stop(servers->local, HA_WORK_NEW, fault);
 }
 
 static bool

@@ -72,8 +72,8 @@ ha_work_superuser(const HaLocal *local, HaSocketLogin *login, HaFault *fault)
 	snprintf(fault->hint, sizeof(fault->hint),
 			 "allow that role to log in to all databases with a \"local\" line of pg_hba.conf, and specify its "
 			 "password, if it needs one, in PGPASSWORD or in the ~/.pgpass of the server's user");
-	return ha_fault_prefix(fault,
-						   "pg_upgrade must log in through the socket as the bootstrap superuser \"%s\": ", login->role);
+	return ha_fault_prefix(fault, "pg_upgrade must log in through the socket as the bootstrap superuser \"%s\": ",
+						   login->role);
 }
 
 static HaPgTarget

@@ -45,6 +45,9 @@ extern HaSqlNumber ha_work_jobs(void);
  */
 extern bool ha_work_configure(const HaLocal *local, const char *name, int major, const char *more, HaFault *fault);
 
+/* This function adapts a postgresql.auto.conf to that major version. */
+extern bool ha_work_adapt_auto_conf(const char *path, int major, HaFault *fault);
+
 /* This function calls `visit` for each directory of that major version in the tablespaces of a data directory. */
 typedef bool (*HaTablespaceVisitor)(const char *directory, HaFault *fault);
 extern bool ha_work_visit_tablespaces(const char *data, int major, HaTablespaceVisitor visit, HaFault *fault);
@@ -118,10 +121,5 @@ extern bool ha_work_slots_unhide(const HaLocal *local, HaFault *fault);
 
 /* While the new server runs, this function creates those slots. A failure is only a warning. */
 extern void ha_work_slots_create(const HaWorkServers *servers, const PGresult *kept);
-
-/* ---- convert_swap.c ---- */
-
-/* This function adapts a postgresql.auto.conf to that major version. */
-extern bool ha_work_adapt_auto_conf(const char *path, int major, HaFault *fault);
 
 #endif

@@ -109,7 +109,8 @@ fail(const HaLocal *local, const char *what, const Report *report, const HaProce
 		return ha_fault(fault, NULL, "%s failed: %s", what, report->bytes);
 	kept = ha_path("%s/%s", logs.text, report->detail.text);
 	add_detail(&detail, kept.text);
-	return ha_fault(fault, ha_path("see \"%s\"", kept.text).text, "%s failed: %s %s", what, report->bytes, detail_bytes);
+	return ha_fault(fault, ha_path("see \"%s\"", kept.text).text, "%s failed: %s %s", what, report->bytes,
+					detail_bytes);
 }
 
 bool

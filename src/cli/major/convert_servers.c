@@ -256,8 +256,8 @@ ha_work_server_start(const HaWorkServers *servers, const char *name, HaFault *fa
 	HaPath scratch = ha_work_path(local, HA_WORK_SCRATCH);
 	HaPath logs = ha_work_path(local, HA_WORK_LOG);
 	HaPath log = ha_path("%s/%s_server.log", logs.text, name);
-	const char *const argv[] = {pg_ctl.text, "start",  "--silent", "--timeout=600", "-D", directory.text,
-								"-l",		 log.text, "-o",	   "-b",			NULL};
+	const char *const argv[] = {pg_ctl.text, "start", "--silent", "--timeout=600", "-D", directory.text, "-l", log.text,
+								"-o",		 "-b",	  NULL};
 
 	(void) ha_files_make_directory(logs.text, 0700);
 	if (ha_work_run(&(HaProcessJob){argv, .directory = scratch.text, .limit_us = HA_WORK_STEP_LIMIT_US}, fault))

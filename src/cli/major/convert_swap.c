@@ -11,7 +11,6 @@
 
 #include "cli/major/convert_parts.h"
 #include "common/files.h"
-#include "pgtools/conffile.h"
 #include "rejoin/aside.h"
 
 #define OLD_WAL "pg_wal/haops_old_version" /* The old WAL waits here if pg_wal is a link or a mount point. */
@@ -27,16 +26,6 @@ failed(const char *from, const char *to, HaFault *fault)
 }
 
 /* ---- Settings ---- */
-
-bool
-ha_work_adapt_auto_conf(const char *path, int major, HaFault *fault)
-{
-	int count;
-
-	if (major == 15)
-		return ha_conffile_keep_line(path, HA_CONFFILE_NO_TRIGGER, fault);
-	return ha_conffile_unset(path, (const char *const[]){"promote_trigger_file", NULL}, &count, fault);
-}
 
 bool
 ha_convert_settings(const HaLocal *local, const char *programs, HaFault *fault)
@@ -183,8 +172,7 @@ clear_old(const HaLocal *local, HaFault *fault)
 {
 	HaPath old = ha_work_path(local, HA_WORK_OLD);
 	HaPath trash = ha_work_path(local, TRASH);
-	HaPath wal = ha_work_has(local, WAL_MOVED) ? ha_path("%s/" OLD_WAL, local->data) :
-												 ha_path("%s/pg_wal", old.text);
+	HaPath wal = ha_work_has(local, WAL_MOVED) ? ha_path("%s/" OLD_WAL, local->data) : ha_path("%s/pg_wal", old.text);
 	int major;
 
 	if (!ha_work_has(local, HA_WORK_SWAP_BEGUN) || ha_work_has(local, HA_WORK_NEW "/global"))
@@ -197,7 +185,8 @@ clear_old(const HaLocal *local, HaFault *fault)
 bool
 ha_convert_clear(const HaLocal *upgraded, HaFault *fault)
 {
-	return ha_work_remove(upgraded, TRASH, fault) && (!ha_work_has(upgraded, HA_WORK_OLD) || clear_old(upgraded, fault)) &&
+	return ha_work_remove(upgraded, TRASH, fault) &&
+		(!ha_work_has(upgraded, HA_WORK_OLD) || clear_old(upgraded, fault)) &&
 		ha_work_remove_tree(ha_path("%s/" OLD_WAL, upgraded->data).text, fault) &&
 		ha_work_remove(upgraded, TRASH, fault) && ha_work_remove(upgraded, HA_WORK_NEW, fault) &&
 		ha_work_remove(upgraded, HA_WORK_SCRATCH, fault) && ha_work_remove(upgraded, HA_WORK_LOG, fault);

@@ -14,7 +14,7 @@
 #include "settings/settings.h"
 
 #define JOBS_MAX 8
-#define MEMBER_LINES "haops_member.conf"
+#define MEMBER_LINES "copy_of_postgresql.auto.conf" /* An error in a setting shows this name. */
 
 /*
  * Without background workers, no subscription and no job scheduler writes. The library of pg_haops stays among the
@@ -99,6 +99,16 @@ ha_work_jobs(void)
 	long processors = sysconf(_SC_NPROCESSORS_ONLN);
 
 	return ha_pgconn_number(processors < 1 ? 1 : processors > JOBS_MAX ? JOBS_MAX : processors);
+}
+
+bool
+ha_work_adapt_auto_conf(const char *path, int major, HaFault *fault)
+{
+	int count;
+
+	if (major == 15)
+		return ha_conffile_keep_line(path, HA_CONFFILE_NO_TRIGGER, fault);
+	return ha_conffile_unset(path, (const char *const[]){"promote_trigger_file", NULL}, &count, fault);
 }
 
 /* This function copies what overrides postgresql.conf: ALTER SYSTEM, and the command line of the last start. */

@@ -20,6 +20,7 @@
 #include "tcop/tcopprot.h"
 #include "tcop/utility.h"
 #include "upgrade/server/extension_update.h"
+#include "upgrade/server/major_order.h"
 #include "utils/guc.h"
 
 typedef enum Permitted
@@ -67,6 +68,7 @@ static const Request requests[] = {
 	{HA_SCHEMA_CHECK, MEMBERS, .carry_out = ha_extension_update_check},
 	{HA_SCHEMA_UPDATE, MEMBERS, .carry_out = ha_extension_update_update},
 	{HA_SCHEMA_INSTALL, MEMBERS, .carry_out = ha_extension_update_create},
+	{HA_MAJOR_CHECK_ORDER, MEMBERS, .carry_out = ha_major_order_carry_out},
 };
 
 static ProcessUtility_hook_type prev_process_utility;
