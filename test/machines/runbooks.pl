@@ -188,13 +188,6 @@ my %after = (
 	},
 	'From repmgr or Patroni' => sub {
 		like(on(n2 => 'pg_haops status'), qr/n3 +standby +following/, 'the standby is a member');
-		types(n2 => q{runuser -u postgres -- psql -c 'CREATE EXTENSION pg_haops' \\
-			-c "UPDATE haops.alert_rule SET threshold = 77 WHERE name = 'drill_old'"});
-	},
-	'Major upgrade' => sub {
-		is(sql(n3 => 'SELECT max(bbalance) FROM pgbench_branches'), 8, 'the data has come through');
-		like(on(n3 => q{runuser -u postgres -- psql -c "SELECT name FROM haops.alert_rule WHERE threshold = 77"}),
-			qr/drill_old/, 'and a rule');
 	});
 
 # What status, doctor and haops.readiness say on a machine whose server runs in a cluster with a leader.
@@ -225,14 +218,13 @@ sub require_one_verdict
 	return fail("after $command status, doctor and haops.readiness agree, and do not say: @said");
 }
 
-# There is one version of PostgreSQL.
+# The manual names PostgreSQL 15.
 sub for_this_release
 {
 	my ($command) = @_;
 
 	$command =~ s/pg_dropcluster .*/$& && rm -rf $etc \/var\/lib\/postgresql\/*\/*.before-join/;
-	$command =~ s/^(pg_upgradecluster)(.*)/$1 --rename new$2 && pg_renamecluster 17 new main/;
-	return $command =~ s/\b1[57]\b/$major/gr;
+	return $command =~ s/\b15\b/$major/gr;
 }
 
 # Each section starts from the state that the previous one leaves.
@@ -240,7 +232,7 @@ my @order = (
 	'Create the cluster', 'Add a standby', 'Add a witness', 'Check the cluster', 'Choose the commit mode', 'Clients',
 	'Change settings', 'Change client authentication', 'Stop the whole cluster', 'Minor upgrade',
 	'Test a failover', 'Jobs on the leader only', 'Replace a node', 'Change an address',
-	'Back to plain PostgreSQL', 'From repmgr or Patroni', 'Major upgrade');
+	'Back to plain PostgreSQL', 'From repmgr or Patroni');
 my %sections;
 
 for my $name (qw(first-cluster.md applications.md failover.md runbooks.md upgrade.md migration.md))

@@ -66,7 +66,7 @@ $ENV{PG_CLUSTER_CONF_ROOT} = '/nonexistent';	# this machine's own servers are no
 our $DEADLINE = $ENV{PG_TEST_TIMEOUT_DEFAULT} // 60;
 my @alive;									# every cluster of this program, to be ended with it
 
-my @CACHED = $ENV{HAOPS_BIN} ? ('--programs', "$ENV{HAOPS_BIN}-setup") : ();    # see test/runner/postgres
+our @CACHED = $ENV{HAOPS_BIN} ? ('--programs', "$ENV{HAOPS_BIN}-setup") : ();    # see test/runner/postgres
 
 # For the servers that start from now on: NAME => milliseconds, of src/runtime/server/intervals.h.
 sub shorten { my (%ms) = @_; $ENV{"PG_HAOPS_TEST_${_}_MS"} = $ms{$_} for keys %ms; return }

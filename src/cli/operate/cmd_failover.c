@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "cli/commands.h"
+#include "cli/operate/confirm.h"
 #include "cli/reach.h"
 #include "cli/status/status_view.h"
 #include "common/clock.h"
@@ -75,7 +76,9 @@ show_loss(const HaStatus *self)
 		else
 			printf("  %-16s had no more WAL than this member at the last contact\n", member->name);
 	}
-	if (self->config.rule.sync && self->config.rule.k > 0)
+	if (self->pg.blocks & HA_BLOCK_OTHER_GENERATION)
+		printf("This member has another major version than the last leader: everything written since is lost.\n");
+	else if (self->config.rule.sync && self->config.rule.k > 0)
 		printf("Commits waited for %u of the standbys: this member may lack commits that were acknowledged.\n",
 			   self->config.rule.k);
 	else
@@ -269,30 +272,6 @@ check_lost(HaReach *reach, const HaStatus *self, HaFault *fault)
 }
 
 static bool
-confirm(const char *cluster, HaFault *fault)
-{
-	char typed[128] = "";
-
-	if (given.accept != NULL)
-		snprintf(typed, sizeof(typed), "%s", given.accept);
-	else if (!isatty(STDIN_FILENO))
-		return ha_fault(fault, "specify --yes-i-accept-loss with the cluster's name",
-						"cannot ask for confirmation: standard input is not a terminal");
-	else
-	{
-		printf("Type the cluster's name to continue: ");
-		fflush(stdout);
-		if (fgets(typed, sizeof(typed), stdin) == NULL)
-			typed[0] = '\0';
-		typed[strcspn(typed, "\n")] = '\0';
-	}
-	if (strcmp(typed, cluster) == 0)
-		return true;
-	return ha_fault(fault, "enter the value of cluster_name or, if that is empty, this member's name",
-					"the confirmation does not match the name of this cluster: nothing was changed");
-}
-
-static bool
 await_lead(HaReach *reach, const HaMember *self, HaFault *fault)
 {
 	HaUs until_us = ha_clock_now().mono_us + reach->limit_us;
@@ -397,7 +376,7 @@ force(HaReach *reach, HaFault *fault)
 	if (!check_lost(reach, &status, fault))
 		return false;
 	show_loss(&status);
-	if (!confirm(cluster, fault))
+	if (!ha_confirm_loss(cluster, given.accept, fault))
 		return false;
 	if (!(ha_role_leads(status.role) ? ask_leader : ask)(reach, self, &answer, fault))
 		return false;

@@ -56,7 +56,7 @@ ha_running_stop(HaRunning *running, HaFault *fault)
 		return true;
 	if (!ha_server_check_control(data, fault))
 		return false;
-	ha_command_say("restarting the server");
+	ha_command_say("stopping the server");
 	if (ha_server_is_managed())
 		(void) ha_server_stop(&(HaFault){0});
 	ha_pgdata_postmaster(data, &postmaster);
