@@ -14,8 +14,8 @@
 
 static const char *const step_names[HA_MAJOR_STEP_COUNT] = {"",			"converting", "converted",
 															"switched", "copying",	  "copied"};
-static const char *const file_names[] = {"step", "old_programs", "new_programs", "data",	"config",
-										 "log",	 "system_id",	 "timeline",	 "last_lsn"};
+static const char *const file_names[] = {"step",	   "old_programs", "new_programs", "data",	  "config",
+										 "server_log", "system_id",	   "timeline",	   "last_lsn"};
 
 static HaPath
 folder_of(const char *data)
@@ -47,7 +47,7 @@ ha_progress_read(const char *data, HaMajorProgress *progress, HaFault *fault)
 	progress->new_programs = read_line(data, "new_programs");
 	progress->data = read_line(data, "data");
 	progress->config = read_line(data, "config");
-	progress->log = read_line(data, "log");
+	progress->log = read_line(data, "server_log");
 	progress->system_id = strtoull(read_line(data, "system_id").text, NULL, 10);
 	progress->tli = (HaTli) strtoul(read_line(data, "timeline").text, NULL, 10);
 	progress->last_lsn = strtoull(read_line(data, "last_lsn").text, NULL, 10);
@@ -72,7 +72,7 @@ ha_progress_write(const char *data, HaMajorProgress *progress, HaMajorStep step,
 		!write_line(data, "old_programs", progress->old_programs.text) ||
 		!write_line(data, "new_programs", progress->new_programs.text) ||
 		!write_line(data, "data", progress->data.text) || !write_line(data, "config", progress->config.text) ||
-		!write_line(data, "log", progress->log.text) ||
+		!write_line(data, "server_log", progress->log.text) ||
 		!write_line(data, "system_id", ha_path("%" PRIu64, progress->system_id).text) ||
 		!write_line(data, "timeline", ha_path("%u", progress->tli).text) ||
 		!write_line(data, "last_lsn", ha_path("%" PRIu64, progress->last_lsn).text) ||
