@@ -7,7 +7,7 @@
 #     pg_haops--*.sql    the install and update scripts, from their parts
 #
 # `make help` lists the targets. PG_CONFIG chooses the PostgreSQL to build against, WERROR= turns errors back
-# into warnings.
+# into warnings, and COPT adds compiler flags, as in PostgreSQL's own build.
 
 # The folders of src. Each may use those before it (docs/internals/architecture.md).
 DOMAINS = common consensus peer pgtools status member runtime fence replication settings activity jobs web rejoin \
@@ -68,7 +68,7 @@ is_pure = $(filter %/pure,$(@D))
 KIND_FLAGS = $(if $(is_pure),,$(WORLD_FLAGS)) -Wno-missing-field-initializers
 
 # What tells the builds of the same sources apart: VARIANT_x, and the compiler CC_x where it is another one.
-VARIANT_lib = -O2 -fno-plt -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
+VARIANT_lib = -O2 -fno-plt -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 $(COPT)
 CC_lib = $(CC)
 LIBHAOPS = build/libhaops.a
 PAGE = src/web/page
@@ -121,9 +121,19 @@ clean:
 	rm -rf $(EXTRA_CLEAN) $(DATA_built) pg_haops.so
 endif
 
-build/server/%.o: src/%.c build/server/version
+# All server code includes compat.h first, and most files take longer to parse that than to compile, so it is
+# precompiled. A compiler that cannot use the .gch file reads the one-line header beside it.
+SERVER_FLAGS = $(CFLAGS) $(CFLAGS_SL) $(CFLAGS_SL_MODULE) $(CPPFLAGS)
+COMPAT = src/runtime/server/compat.h
+PRECOMPILED = build/precompiled.h
+
+$(PRECOMPILED).gch: $(COMPAT) build/server/version
+	echo '#include "$(COMPAT:src/%=%)"' >$(PRECOMPILED)
+	$(CC) $(SERVER_FLAGS) -x c-header $(PRECOMPILED) -o $@
+
+build/server/%.o: src/%.c $(COMPAT) build/server/version | $(PRECOMPILED).gch
 	@mkdir -p $(@D)
-	$(CC) $(CFLAGS) $(CFLAGS_SL) $(CFLAGS_SL_MODULE) $(CPPFLAGS) -MMD -MP -c $< -o $@
+	$(CC) $(SERVER_FLAGS) -include $(PRECOMPILED) -MMD -MP -c $< -o $@
 
 # Changes when another PostgreSQL is built against, and has the server code compiled anew. Two builds of one release
 # can differ in their structs, as with and without OpenSSL.

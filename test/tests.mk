@@ -31,7 +31,7 @@ SANITIZE = -gline-tables-only -fsanitize=address,undefined -fno-sanitize-recover
 VARIANT_asan = $(if $(is_pure),-O1) $(SANITIZE) \
 	-fsanitize-coverage=inline-8bit-counters,pc-table
 VARIANT_fuzz = -O1 $(SANITIZE) -fsanitize=fuzzer-no-link
-VARIANT_mutant = -O2 -DHA_MUTANTS -Ibuild/mutant
+VARIANT_mutant = -O2 -DHA_MUTANTS -Ibuild/mutant $(COPT)
 CC_asan = $(CLANG_FUZZ)
 CC_fuzz = $(CLANG_FUZZ)
 FUZZ_VARIANT ?= fuzz
