@@ -123,6 +123,7 @@ for my $name (sort keys %address)
 	must("cp -r $builder/srv/tree/build/packages $root/srv/
 		cp test/machines/scp $root/usr/local/bin; cp test/machines/systemctl $root/bin
 		cd $root; rm -rf etc/postgresql/* var/lib/postgresql/* etc/apt/sources.list etc/apt/sources.list.d/* run/systemd
+		rm -f var/lib/man-db/auto-update    # or each installation would index all manual pages again
 		echo 'deb [trusted=yes] file:/srv/packages ./' >etc/apt/sources.list
 		od -An -N16 -tx1 /dev/urandom | tr -d ' ' >etc/machine-id");
 }

@@ -11,6 +11,7 @@ mount_overlay()
 
 	mkdir -p "$1"/{upper,work,root}
 	mount -t overlay overlay -o "lowerdir=/,upperdir=$1/upper,workdir=$1/work" "$root"
+	rm -f "$root/var/lib/man-db/auto-update" # or each installation would index all manual pages again
 	rm -rf --one-file-system "$root"/{etc/{systemd/system,postgresql}/*,var/lib/{postgresql/*,pg_haops}} \
 		"$root"/lib/systemd/system/*.target.wants "$root"/usr/sbin/policy-rc.d
 	find "$root/lib/systemd/system-generators" -mindepth 1 ! -name postgresql-generator -delete
