@@ -36,7 +36,7 @@ learner_ready(const HaNode *node, HaId id)
 
 	if (!ha_node_alive(node, id) || ha_version_compare(peer->stored, node->hard.config.version) != 0)
 		return false;
-	if (!ha_set_has(ha_config_data(&node->hard.config), id) || (node->hands_back && id == node->borrower))
+	if (!ha_set_has(ha_config_data(&node->hard.config), id) || id == node->way_back)
 		return true;
 	return ha_node_peer_holds(node, id,
 							  node->pg.flush_lsn > LEARNER_LAG_BYTES_MAX ? node->pg.flush_lsn - LEARNER_LAG_BYTES_MAX :
@@ -396,7 +396,6 @@ carry_out(HaNode *node, HaEffects *fx, const HaRequest *request)
 			return drop_member(node, request);
 		case HA_REQUEST_TRANSFER:
 		case HA_REQUEST_GO_BACK:
-			node->hands_back = request->kind == HA_REQUEST_GO_BACK;
 			return ha_transfer_request(node, fx, request);
 		case HA_REQUEST_SET_VOTE:
 			return set_vote(node, fx, request);

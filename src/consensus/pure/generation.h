@@ -5,9 +5,10 @@
  * begins anew, with a root that names the generation (history.h). Terms and configurations go on as before.
  *
  *	R58	A member whose history is of another generation than the configuration's receives no WAL, does not campaign,
- *		and votes as a witness does. The member that has written the configuration is exempt.
+ *		and votes as a witness does. The member that has written the configuration may campaign.
  *	R59	An operator can have a member of the previous generation elected, if it holds all WAL of that generation. It
- *		claims a position in the term that it proposes, and needs a majority, but no data quorum.
+ *		claims a position in the term that it proposes, and needs a majority, but no data quorum. Once it has won, it
+ *		campaigns in this way until it is promoted or another member is elected.
  */
 #ifndef HA_CONSENSUS_PURE_GENERATION_H
 #define HA_CONSENSUS_PURE_GENERATION_H
@@ -24,13 +25,7 @@
  */
 extern bool ha_generation_begin(HaHard *hard, HaTli tli, HaLsn last_lsn, uint64_t system_id);
 
-/* This is true from ha_generation_begin() until the member takes another term. */
-extern bool ha_generation_is_beginning(const HaHard *hard);
-
-/* This function sets or clears HA_BLOCK_OTHER_GENERATION, after the facts or the configuration have changed. */
-extern void ha_generation_compare(HaNode *node);
-
-/* This is true for WAL of an earlier generation than the configuration's that is complete (R59). */
+/* This is true for WAL of the generation before the configuration's, if it is complete (R59). */
 extern bool ha_generation_is_way_back(const HaConfig *config, const HaHistory *history, HaLsn held_lsn);
 
 /* This function lets the member campaign by R59 until it hears a leader, or for a few election timeouts. */

@@ -3,8 +3,6 @@
  */
 #include "consensus/pure/leadership.h"
 
-#include "consensus/pure/generation.h"
-
 /* R48: otherwise the last leader would vote again, and the loss of either would stop the writes. */
 static void
 take_only_vote(HaConfig *config, HaId leader)
@@ -111,7 +109,7 @@ ha_leadership_write(HaNode *node, HaEffects *fx)
 		return;
 	config->version.number++;
 	config->leader = node->hard.id;
-	ha_generation_compare(node);
+	ha_node_compare_generation(node);
 	fx->persist = true;
 	node->write_pending = true;
 	node->next_heartbeat_us = node->now.boot_us;

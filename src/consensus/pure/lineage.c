@@ -113,9 +113,14 @@ void
 ha_lineage_own_up(HaNode *node, HaTerm term)
 {
 	HaHistory *history = &node->hard.history;
+	HaHistoryEntry entry = {term, node->pg.tli, 0};
 
 	if (!ha_node_foreign(node))
 		return;
 	history->count = ha_history_generation(history) != 0 ? 1 : 0;
-	ha_history_append(history, (HaHistoryEntry){term, node->pg.tli, history->count != 0 ? history->entry[0].start : 0});
+
+	/* After a root the entry cannot begin at 0, so only its true start makes it name the server's timeline. */
+	if (history->count != 0)
+		entry.start = node->pg.tli_start > history->entry[0].start ? node->pg.tli_start : history->entry[0].start;
+	ha_history_append(history, entry);
 }

@@ -3,8 +3,6 @@
  */
 #include "consensus/pure/node_parts.h"
 
-#include "consensus/pure/generation.h"
-
 /* ---- Questions ---- */
 
 bool
@@ -84,6 +82,15 @@ bool
 ha_node_foreign(const HaNode *node)
 {
 	return node->pg.tli != 0 && !ha_history_names(&node->hard.history, node->pg.tli, node->pg.tli_start);
+}
+
+bool
+ha_node_is_of_other_generation(const HaNode *node)
+{
+	const HaHard *hard = &node->hard;
+
+	return ha_history_generation(&hard->history) != ha_history_generation(&hard->config.history) &&
+		hard->history.count > 0 && ha_node_is_data(node);
 }
 
 bool
@@ -252,12 +259,20 @@ is_member(const HaNode *node)
 }
 
 void
+ha_node_compare_generation(HaNode *node)
+{
+	node->pg.blocks &= ~(uint32_t) HA_BLOCK_OTHER_GENERATION;
+	if (ha_node_is_of_other_generation(node) && node->hard.config.leader != node->hard.id)
+		node->pg.blocks |= HA_BLOCK_OTHER_GENERATION;
+}
+
+void
 ha_node_adopt_config(HaNode *node, HaEffects *fx, const HaConfig *config)
 {
 	if (ha_version_compare(config->version, node->hard.config.version) <= 0 || !ha_config_valid(config))
 		return;
 	node->hard.config = *config;
-	ha_generation_compare(node);
+	ha_node_compare_generation(node);
 	node->granted &= config->voters | config->voters_previous; /* who granted may have lost its vote since */
 	if (config->version.term > node->term_seen)
 		node->term_seen = config->version.term;
@@ -281,6 +296,14 @@ never_opened(const HaHard *hard)
 		!ha_history_has_term(&hard->config.history, hard->term);
 }
 
+/* This is true from ha_generation_begin() until the member takes another term. */
+static bool
+begins_generation(const HaHard *hard)
+{
+	return ha_history_generation(&hard->history) > ha_history_generation(&hard->config.history) &&
+		hard->config.leader == hard->id && hard->led_term == hard->term && hard->config.version.term < hard->term;
+}
+
 void
 ha_node_start(HaNode *node, const HaHard *hard, HaTimes times, HaNow now, uint64_t seed, HaEffects *fx)
 {
@@ -296,9 +319,9 @@ ha_node_start(HaNode *node, const HaHard *hard, HaTimes times, HaNow now, uint64
 	node->now = now;
 	ha_prng_seed(&node->prng, seed);
 	node->lockout_until = ha_until(now, (HaUs) lockout_ms * HA_US_PER_MS);
-	if (ha_generation_is_beginning(hard))
+	if (begins_generation(hard))
 		node->lockout_until = ha_until(now, 0); /* It was the leader, and has answered no heartbeat since (R10). */
-	ha_generation_compare(node);
+	ha_node_compare_generation(node);
 	node->campaign_us = HA_US_NEVER;
 	node->role_until_us = HA_US_NEVER;
 	node->next_heartbeat_us = now.boot_us;

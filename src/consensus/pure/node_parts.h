@@ -45,7 +45,13 @@ extern void ha_node_adopt_term(HaNode *node, HaEffects *fx, HaTerm term);
 /* Stores a newer configuration that came from another member. Holds this member when it is not named there any more. */
 extern void ha_node_adopt_config(HaNode *node, HaEffects *fx, const HaConfig *config);
 
+/* This function sets or clears HA_BLOCK_OTHER_GENERATION, after the facts or the configuration have changed. */
+extern void ha_node_compare_generation(HaNode *node);
+
 /* ---- Questions ---- */
+
+/* This is true if a major upgrade lies between this member's WAL and the history in its configuration (R58). */
+extern bool ha_node_is_of_other_generation(const HaNode *node);
 
 /* The position of an LSN. WAL that was written after a promotion by hand does not count. */
 extern HaPosition ha_node_position_at(const HaNode *node, HaLsn lsn);

@@ -6,7 +6,6 @@
 #include "consensus/pure/candidate.h"
 #include "consensus/pure/change.h"
 #include "consensus/pure/follower.h"
-#include "consensus/pure/generation.h"
 #include "consensus/pure/invariant.h"
 #include "consensus/pure/leader.h"
 #include "consensus/pure/lineage.h"
@@ -212,7 +211,7 @@ ha_step(HaNode *node, const HaEvent *event, HaEffects *fx)
 			node->outrun = ha_node_lease_valid(node, before);
 			/* A receiver starts only where replay stands at the end of the local WAL. */
 			node->tail_seen |= node->pg.settled || node->pg.receiver_running;
-			ha_generation_compare(node);
+			ha_node_compare_generation(node);
 			ha_lineage_check(node, fx);
 			break;
 		case HA_EVENT_MESSAGE:

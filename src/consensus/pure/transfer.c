@@ -10,15 +10,26 @@
 #define TRANSFER_TIMEOUT_US (1000 * HA_US_PER_MS)
 #define TRANSFER_SENT_TIMEOUT_US (500 * HA_US_PER_MS)
 
+/* R59: the member decides by its history. This keeps a request that must fail from ending the leader's sessions. */
+static bool
+may_be_way_back(const HaNode *node, HaId id)
+{
+	const HaConfig *config = &node->hard.config;
+	const HaPeer *peer = &node->peer[id];
+
+	return ha_config_may_succeed(config, id) && ha_node_alive(node, id) &&
+		(peer->blocks & HA_BLOCK_OTHER_GENERATION) != 0 && (peer->blocks & ~(uint32_t) HA_BLOCKS_GOING_BACK) == 0 &&
+		ha_history_generation(&config->history) != 0 && peer->position.lsn > config->history.entry[0].start;
+}
+
 /* Can the member take over now? It is alive, receives this term's WAL, and nothing prevents it from leading. */
 static bool
 fit(const HaNode *node, HaId id, uint32_t accepted)
 {
 	const HaPeer *peer = &node->peer[id];
 
-	if (node->hands_back)
-		return ha_config_may_succeed(&node->hard.config, id) && ha_node_alive(node, id) &&
-			(peer->blocks & HA_BLOCK_OTHER_GENERATION) != 0 && (peer->blocks & ~(uint32_t) HA_BLOCKS_GOING_BACK) == 0;
+	if (id == node->way_back)
+		return may_be_way_back(node, id);
 	return id != node->hard.id && ha_config_may_succeed(&node->hard.config, id) && ha_node_alive(node, id) &&
 		peer->joined_term == node->hard.term && (peer->blocks & ~accepted) == 0 && !peer->primary;
 }
@@ -79,14 +90,12 @@ ha_transfer_begin(HaNode *node, HaEffects *fx, HaId target, uint32_t accepted)
 	return HA_ANSWER_DONE;
 }
 
-HaAnswer
-ha_transfer_request(HaNode *node, HaEffects *fx, const HaRequest *request)
+static HaAnswer
+begin_or_lend_vote(HaNode *node, HaEffects *fx, const HaRequest *request)
 {
 	const HaConfig *config = &node->hard.config;
 	HaId target = request->member.id != 0 ? request->member.id : best_target(node, 0);
 
-	if (node->hands_back && request->member.id == 0)
-		return HA_ANSWER_NO_SUCH_MEMBER;
 	if (ha_set_has(config->voters, target) || !fit(node, target, 0) || config->paused)
 		return ha_transfer_begin(node, fx, target, 0);
 	if (node->pg.told_blocks & HA_BLOCK_MISCONFIGURED)
@@ -95,6 +104,22 @@ ha_transfer_request(HaNode *node, HaEffects *fx, const HaRequest *request)
 	node->borrower_us = node->next_heartbeat_us = node->now.boot_us;
 	node->request_number = request->number;
 	return 0;
+}
+
+HaAnswer
+ha_transfer_request(HaNode *node, HaEffects *fx, const HaRequest *request)
+{
+	HaAnswer answer;
+
+	if (request->kind == HA_REQUEST_GO_BACK && request->member.id == 0)
+		return HA_ANSWER_NO_SUCH_MEMBER;
+	node->way_back = request->kind == HA_REQUEST_GO_BACK ? request->member.id : 0;
+	answer = begin_or_lend_vote(node, fx, request);
+
+	/* A leader with priority 0 looks for an heir in this very step, and must not choose one that was refused. */
+	if (answer != 0 && answer != HA_ANSWER_DONE)
+		node->way_back = 0;
+	return answer;
 }
 
 /* Begins the switchover once its target votes. change.c gives that vote, and takes it back if this member stays. */
@@ -121,7 +146,8 @@ take_back(HaNode *node, HaEffects *fx)
 	ha_node_note(node, fx, HA_NOTE_TRANSFER_ABORTED, node->target);
 	ha_node_move(node, fx, node->opened ? HA_TRIGGER_TAKEN_BACK : HA_TRIGGER_WITHHELD);
 	node->target = 0;
-	node->transfer_sent = node->hands_back = false;
+	node->way_back = 0;
+	node->transfer_sent = false;
 	node->floor_us = node->round_us + 1;
 	node->next_heartbeat_us = node->majority_us = node->now.boot_us;
 	node->lull_us = 0; /* no heartbeats were sent meanwhile */
@@ -188,10 +214,11 @@ ha_transfer_resign(HaNode *node, HaEffects *fx, HaResignReason reason)
 static void
 hand_over(HaNode *node, HaEffects *fx)
 {
+	bool goes_back = node->target == node->way_back;
+	bool has_wal = goes_back || ha_node_peer_holds(node, node->target, node->transfer_lsn);
 	HaMessage *m;
 
-	if (node->transfer_sent || node->transfer_lsn == 0 ||
-		(!node->hands_back && !ha_node_peer_holds(node, node->target, node->transfer_lsn)))
+	if (node->transfer_sent || node->transfer_lsn == 0 || !has_wal)
 		return;
 	if (!node->gate.silent)
 	{
@@ -205,7 +232,7 @@ hand_over(HaNode *node, HaEffects *fx)
 	m = ha_node_send(node, fx, ha_set_of(node->target), HA_MESSAGE_TIMEOUT_NOW);
 	m->round_us = node->round_us;
 	m->position = (HaPosition){node->hard.term, node->transfer_lsn};
-	m->blocks = node->hands_back ? HA_BLOCK_OTHER_GENERATION : 0;
+	m->blocks = goes_back ? HA_BLOCK_OTHER_GENERATION : 0;
 	node->transfer_sent = true;
 	node->role_until_us = node->now.boot_us + TRANSFER_SENT_TIMEOUT_US;
 }
@@ -217,7 +244,8 @@ ha_transfer_progress(HaNode *node, HaEffects *fx)
 
 	if (node->borrower != 0)
 		await_borrower(node, fx);
-	node->hands_back &= node->borrower != 0 || node->role == HA_ROLE_TRANSFERRING;
+	if (node->borrower == 0 && node->role != HA_ROLE_TRANSFERRING)
+		node->way_back = 0;
 	/* Commits with synchronous_commit = off reach the disk only after the first resignation. */
 	if (node->role == HA_ROLE_RESIGNED && node->resigned_lsn != 0 && ha_loss_require_all(node))
 		send_resignation(node, fx, node->resigned_lsn);

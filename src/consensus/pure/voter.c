@@ -83,12 +83,12 @@ gives_way(const HaNode *node, const HaMessage *m)
 /*
  * R14: this member is being rewound or cloned, or its WAL ends before its data is consistent, or earlier than it
  * did. It may have acknowledged more than it can show, and can't lead with any of it. R58: nor does WAL of another
- * generation count.
+ * generation count, not even that of the last leader: elected by R59, it lacks the commits since the upgrade.
  */
 static bool
 incomplete(const HaNode *node)
 {
-	return (node->pg.blocks & (HA_BLOCK_DATA_OLDER | HA_BLOCK_OTHER_GENERATION)) != 0 ||
+	return (node->pg.blocks & HA_BLOCK_DATA_OLDER) != 0 || ha_node_is_of_other_generation(node) ||
 		((node->pg.blocks & HA_BLOCK_INCONSISTENT) != 0 && node->pg.settled);
 }
 
@@ -103,8 +103,8 @@ end_unknown_for_long(const HaNode *node)
 static HaPosition
 told_position(const HaNode *node, const HaMessage *m, HaRefusal why)
 {
-	if ((why == HA_REFUSAL_NONE && end_unknown_for_long(node)) ||
-		(node->pg.blocks & (HA_BLOCK_DATA_OLDER | HA_BLOCK_OTHER_GENERATION)))
+	if ((why == HA_REFUSAL_NONE && end_unknown_for_long(node)) || (node->pg.blocks & HA_BLOCK_DATA_OLDER) ||
+		ha_node_is_of_other_generation(node))
 		return (HaPosition){0, 0};
 	if (!incomplete(node))
 		return ha_node_position(node);
