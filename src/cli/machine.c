@@ -27,6 +27,10 @@
 #define CONTROL_US (600 * 1000 * HA_US_PER_MS)
 #define LISTED_MAX 64
 #define PROGRAMS "/usr/lib/postgresql/%d/bin"
+#define MAJOR_FIRST 10
+#define MAJOR_LAST 99
+#define OPTIONS_BYTES_MAX 65536
+#define UPGRADE_FOLDER HA_LOCAL_STATE "/major_upgrade"
 
 typedef struct Listed
 {
@@ -35,6 +39,7 @@ typedef struct Listed
 	int port;
 	HaPath data;
 	HaPath log;
+	bool data_has_moved;
 } Listed;
 
 typedef struct List
@@ -45,7 +50,7 @@ typedef struct List
 	Listed server[LISTED_MAX];
 } List;
 
-static const Listed *located;
+static Listed *located;
 static List listed;
 
 /* ---- Finding ---- */
@@ -87,7 +92,39 @@ hear(void *self, const char *line)
 	}
 }
 
-static const List *
+HaPath
+ha_machine_after_move(const char *data)
+{
+	HaPath base = ha_machine_absolute(data);
+	char *name = ha_files_exists(data) ? NULL : strrchr(base.text, '/');
+	char *version = name != NULL ? memrchr(base.text, '/', (size_t) (name - base.text)) : NULL;
+
+	for (int major = MAJOR_FIRST; version != NULL && atoi(version + 1) >= MAJOR_FIRST && major <= MAJOR_LAST; major++)
+	{
+		HaPath moved = ha_path("%.*s/%d%s", (int) (version - base.text), base.text, major, name);
+
+		if (ha_files_exists(ha_path("%s/" UPGRADE_FOLDER, moved.text).text))
+			return moved;
+	}
+	return ha_path("%s", data);
+}
+
+/* A major upgrade moves the data before it rewrites the configuration. No other listed server may have that data. */
+static void
+follow_move(Listed *server)
+{
+	HaPath moved = ha_machine_after_move(server->data.text);
+
+	for (const Listed *other = listed.server; other < listed.server + listed.count; other++)
+	{
+		if (strcmp(ha_machine_absolute(other->data.text).text, ha_machine_absolute(moved.text).text) == 0)
+			return;
+	}
+	server->data = moved;
+	server->data_has_moved = true;
+}
+
+static List *
 listed_servers(void)
 {
 	const char *const argv[] = {"/usr/bin/pg_lsclusters", NULL};
@@ -105,6 +142,11 @@ listed_servers(void)
 	if (glob(ha_path("%s/*/*/postgresql.conf", configurations()).text, 0, NULL, &found) == 0)
 		(void) ha_process_run(&job, &end);
 	globfree(&found);
+	for (int i = 0; i < listed.count; i++)
+	{
+		listed.server[i].data_has_moved = false;
+		follow_move(&listed.server[i]);
+	}
 	return &listed;
 }
 
@@ -120,14 +162,14 @@ whole(const char *path)
 }
 
 static bool
-choose(const List *list, HaFault *fault)
+choose(List *list, HaFault *fault)
 {
 	char names[400] = "";
 	int members = 0;
 
 	for (int i = 0; i < list->count; i++)
 	{
-		const Listed *server = &list->server[i];
+		Listed *server = &list->server[i];
 		bool member = ha_local_is_of_member(server->data.text, "");
 
 		members += member ? 1 : 0;
@@ -155,14 +197,17 @@ ha_machine_locate(HaLocalPlaces *places, HaFault *fault)
 	static HaPath config;
 	static HaPath programs;
 	static HaPath served;
-	const List *list = listed_servers();
+	List *list = listed_servers();
 	HaFault ignored;
 	int major = 0;
 
 	if (places->data == NULL)
 		places->data = getenv("PGDATA");
 	if (places->data == NULL && (served = ha_unit_only_member()).text[0] != '\0')
+	{
+		served = ha_machine_after_move(served.text);
 		places->data = served.text;
+	}
 	if (places->data == NULL && !choose(list, fault))
 		return false;
 	for (int i = 0; i < list->count && places->data != NULL; i++)
@@ -208,12 +253,52 @@ ha_machine_absolute(const char *path)
 	return rest;
 }
 
+/* ---- Another major version ---- */
+
+HaMachineCluster
+ha_machine_cluster(int major)
+{
+	HaMachineCluster cluster = {.major = major != 0 ? major : located->major,
+								.data = located->data,
+								.data_has_moved = located->data_has_moved};
+
+	memcpy(cluster.name, located->name, sizeof(cluster.name));
+	cluster.config = ha_path("%s/%d/%s", configurations(), cluster.major, cluster.name);
+	cluster.unit = ha_path("postgresql@%d-%s.service", cluster.major, cluster.name);
+	cluster.usual_data = ha_path("/var/lib/postgresql/%d/%s", cluster.major, cluster.name);
+	cluster.usual_log = ha_path("/var/log/postgresql/postgresql-%d-%s.log", cluster.major, cluster.name);
+	return cluster;
+}
+
+int
+ha_machine_packaged_major(const char *programs)
+{
+	HaPath wanted = whole(programs);
+
+	for (int major = MAJOR_FIRST; major <= MAJOR_LAST; major++)
+	{
+		if (strcmp(whole(ha_path(PROGRAMS, major).text).text, wanted.text) == 0)
+			return major;
+	}
+	return 0;
+}
+
+void
+ha_machine_relist(int major)
+{
+	if (strcmp(located->log.text, ha_machine_cluster(0).usual_log.text) == 0)
+		located->log = ha_machine_cluster(major).usual_log;
+	located->major = ha_machine_cluster(major).major;
+	located->data = ha_machine_after_move(located->data.text);
+	located->data_has_moved = false;
+}
+
 /* ---- Starting and stopping ---- */
 
 HaPath
 ha_machine_unit(void)
 {
-	return ha_path("postgresql@%d-%s.service", located->major, located->name);
+	return ha_machine_cluster(0).unit;
 }
 
 static HaPath
@@ -318,8 +403,48 @@ ha_machine_owner(const char *data)
 	return owner_of(whole(data));
 }
 
-bool
-ha_machine_become_owner(HaLocalPlaces *places, HaFault *fault)
+/* PostgreSQL writes the path of its program, and then each argument in double quotes. */
+static HaPath
+programs_of_last_start(const char *data)
+{
+	char *text = ha_files_read(ha_path("%s/postmaster.opts", data).text, OPTIONS_BYTES_MAX, NULL);
+	const char *slash = text != NULL && text[0] == '/' ? memrchr(text, '/', strcspn(text, "\"\n")) : NULL;
+	HaPath programs = ha_path("%.*s", slash != NULL ? (int) (slash - text) : 0, slash != NULL ? text : "");
+
+	free(text);
+	return programs;
+}
+
+static bool
+has_major(const char *programs, int wanted)
+{
+	int major;
+
+	return programs[0] != '\0' && ha_pgdata_programs_major(programs, &major, &(HaFault){0}) && major == wanted;
+}
+
+/* The data directory names these programs, so only its owner may run them. */
+static void
+match_programs(HaLocalPlaces *places)
+{
+	static HaPath known;
+	HaPath usual = {""};
+	struct stat about;
+	int major;
+
+	if (places->programs != NULL || places->data == NULL || geteuid() == 0 || stat(places->data, &about) != 0 ||
+		about.st_uid != geteuid() || !ha_local_is_of_member(places->data, "") ||
+		!ha_pgdata_major(places->data, &major, &(HaFault){0}))
+		return;
+	known = located != NULL ? ha_path(PROGRAMS, major) : programs_of_last_start(places->data);
+	(void) ha_pgdata_find_programs(NULL, usual.text, &(HaFault){0});
+	if (known.text[0] != '\0' && strcmp(whole(known.text).text, usual.text) != 0 && !has_major(usual.text, major) &&
+		has_major(known.text, major))
+		places->programs = known.text;
+}
+
+static bool
+become_owner(HaLocalPlaces *places, HaFault *fault)
 {
 	static HaPath kept[4];
 	const char **path[4] = {&places->data, &places->config, &places->key, &places->programs};
@@ -340,6 +465,15 @@ ha_machine_become_owner(HaLocalPlaces *places, HaFault *fault)
 		*path[i] = kept[i].text;
 	}
 	return ha_machine_become(owner, fault);
+}
+
+bool
+ha_machine_become_owner(HaLocalPlaces *places, HaFault *fault)
+{
+	if (!become_owner(places, fault))
+		return false;
+	match_programs(places);
+	return true;
 }
 
 bool

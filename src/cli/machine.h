@@ -13,6 +13,19 @@
 #include "common/path.h"
 #include "member/local.h"
 
+/* These are the name and the places of a listed server, under its own major version or another one. */
+typedef struct HaMachineCluster
+{
+	int major;
+	char name[64];
+	HaPath config;
+	HaPath unit;
+	HaPath usual_data;
+	HaPath usual_log;
+	HaPath data;		 /* This is where the data is now. */
+	bool data_has_moved; /* A major upgrade has moved the data, and the configuration does not say so yet. */
+} HaMachineCluster;
+
 /*
  * Fills in what `places` leaves open: the data directory by PGDATA, or as the only listed one, or the only member among
  * them, or the only one with a unit of ours; configuration and programs by the data directory.
@@ -23,7 +36,8 @@ extern bool ha_machine_locate(HaLocalPlaces *places, HaFault *fault);
 
 /*
  * Root becomes the owner of the data directory, for good; nothing happens to another user. A relative path in `places`
- * keeps its meaning.
+ * keeps its meaning. If the default programs are not of a member's version, as after a major upgrade, those of its
+ * last start are filled in.
  */
 extern bool ha_machine_become_owner(HaLocalPlaces *places, HaFault *fault);
 extern bool ha_machine_become(const struct passwd *account, HaFault *fault);
@@ -39,6 +53,18 @@ extern const char *ha_machine_log(void);
 
 /* This function returns the unit of a listed server. */
 extern HaPath ha_machine_unit(void);
+
+/* This function describes the located server, which must be a listed one. A `major` of zero stands for its own. */
+extern HaMachineCluster ha_machine_cluster(int major);
+
+/* This function returns the version whose programs Debian's layout keeps in that directory, or zero. */
+extern int ha_machine_packaged_major(const char *programs);
+
+/* This function returns where an unfinished major upgrade has moved a missing data directory, or else `data`. */
+extern HaPath ha_machine_after_move(const char *data);
+
+/* This function notes that the located server has become the cluster of the same name under that version. */
+extern void ha_machine_relist(int major);
 
 /* This function fails if a listed server may not be started, because its start.conf says so. */
 extern bool ha_machine_check_startable(HaFault *fault);

@@ -4,26 +4,84 @@
 #include "cli/major/layout.h"
 
 #include <stdio.h>
+#include <string.h>
 
+#include "cli/command.h"
 #include "cli/machine.h"
+#include "cli/major/layout_parts.h"
 #include "cli/service/server.h"
+#include "common/files.h"
+#include "pgtools/pure/ledger.h"
 
 bool
-ha_layout_prepare(const HaLocalPlaces *places, const char *programs, HaFault *fault)
+ha_layout_prepare(HaLocalPlaces *places, const char *programs, HaFault *fault)
 {
-	return ha_pgdata_programs_major(programs, &(int){0}, fault) && ha_server_prepare(places, false, fault);
+	static HaPath moved;
+
+	moved = ha_machine_after_move(places->data);
+	if (strcmp(moved.text, places->data) != 0)
+	{
+		places->data = moved.text;
+		if (!ha_machine_locate(places, fault))
+			return false;
+	}
+	if (ha_machine_log() != NULL && places->config != NULL && !ha_files_exists(places->config))
+	{
+		places->config = NULL;
+		if (!ha_machine_locate(places, fault))
+			return false;
+	}
+	return ha_server_prepare_switch(places, programs, fault);
+}
+
+/* A hook or an archive command keeps working only as long as the old version is installed. */
+static void
+tell_old_programs(const HaLocal *local, const char *programs)
+{
+	HaPath files = ha_path("{%s/{*.conf,conf.d/*.conf},%s/{postgresql.auto.conf," HA_LEDGER_FILE "}}", local->config,
+						   local->data);
+	HaPath file = ha_layout_file_naming(files.text, local->programs);
+
+	if (strcmp(local->programs, programs) == 0 || strcmp(local->programs, "/usr/bin") == 0 ||
+		strcmp(local->programs, "/usr/local/bin") == 0)
+		return;
+	if (file.text[0] != '\0')
+		ha_command_say("a setting in \"%s\" names \"%s\"; change it before you remove the old programs", file.text,
+					   local->programs);
+	ha_layout_tell_outdated(local->programs, programs);
 }
 
 bool
 ha_layout_check(const HaLocal *local, const char *programs, HaFault *fault)
 {
-	return ha_server_check_control(local->data, fault) &&
-		(!ha_server_is_managed() || ha_fault(fault, NULL, "the server's service cannot use \"%s\"", programs));
+	const char *unit = ha_server_unit();
+
+	if (!ha_server_check_switch(fault) || (ha_machine_log() != NULL && !ha_layout_check_debian(local, programs, fault)))
+		return false;
+	if (ha_server_keeps_command_line())
+		ha_command_say("%s will run the programs in \"%s\"", unit, programs);
+	if (ha_server_keeps_command_line() && ha_files_exists(ha_path("/usr/lib/systemd/system/%s", unit).text))
+		ha_command_say("a package has installed %s; before you remove that package, keep the unit with: systemctl edit "
+					   "--full %s",
+					   unit, unit);
+	tell_old_programs(local, ha_machine_absolute(programs).text);
+	return true;
 }
 
 bool
 ha_layout_switch(HaLocal *local, const char *programs, HaFault *fault)
 {
-	snprintf(local->programs, sizeof(local->programs), "%s", ha_machine_absolute(programs).text);
-	return ha_pgdata_programs_major(local->programs, &local->major, fault);
+	HaPath real = ha_machine_absolute(programs);
+	int major;
+
+	if (!ha_pgdata_programs_major(real.text, &major, fault))
+		return false;
+	if (ha_machine_log() != NULL ? !ha_layout_switch_debian(local, real.text, fault) :
+								   !ha_server_switch(fault) || !ha_server_finish_switch(fault))
+		return false;
+	if (!ha_server_is_managed())
+		ha_command_say("from now on, PATH and the scripts that start this server must name \"%s\"", real.text);
+	snprintf(local->programs, sizeof(local->programs), "%s", real.text);
+	local->major = major;
+	return true;
 }

@@ -9,10 +9,13 @@
 
 #include "member/local.h"
 
-/* The caller runs this instead of ha_server_prepare(): after ha_machine_locate(), and before it becomes the owner. */
-extern bool ha_layout_prepare(const HaLocalPlaces *places, const char *programs, HaFault *fault);
+/*
+ * The caller runs this instead of ha_server_prepare(): after ha_machine_locate(), and before it becomes the owner.
+ * If `places` names directories that an interrupted switch has moved, it gets the new ones.
+ */
+extern bool ha_layout_prepare(HaLocalPlaces *places, const char *programs, HaFault *fault);
 
-/* This function fails unless the caller can stop the server, switch it and start it. It changes nothing. */
+/* This function fails unless the caller can stop the server, switch it and start it. It says what will change. */
 extern bool ha_layout_check(const HaLocal *local, const char *programs, HaFault *fault);
 
 /*

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <pwd.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -21,7 +22,10 @@ typedef enum Step
 	START,
 	STOP,
 	INSTALL,
-	REMOVE
+	REMOVE,
+	CHECK_SWITCH,
+	SWITCH,
+	FINISH_SWITCH
 } Step;
 
 typedef struct Order
@@ -41,7 +45,99 @@ typedef struct Outcome
 static HaUnit unit;
 static int root_socket = -1;
 
+/* This is set only during a major upgrade. */
+static struct
+{
+	HaPath programs;
+	HaPath config;
+	int packaged_major; /* It is zero unless the programs are those of Debian's layout. */
+} target;
+
+/* pg_ctlcluster bypasses systemd for the clusters of another configuration root. */
+static bool
+has_unit_files(void)
+{
+	return unit.name[0] != '\0' && (ha_machine_log() == NULL || getenv("PG_CLUSTER_CONF_ROOT") == NULL);
+}
+
+static bool
+runs_systemd(void)
+{
+	return has_unit_files() && ha_files_is_directory("/run/systemd/system");
+}
+
+/* Both processes follow a listed server to its new version. */
+static void
+follow_listed(void)
+{
+	if (ha_machine_log() == NULL)
+		return;
+	ha_machine_relist(target.packaged_major);
+	unit.directory = ha_machine_absolute(ha_machine_cluster(0).data.text);
+	snprintf(unit.name, sizeof(unit.name), "%.200s", ha_machine_unit().text);
+}
+
 /* ---- As root ---- */
+
+/* A repeated command must find the unit again while the server is stopped. */
+static bool
+check_unlisted_unit(HaFault *fault)
+{
+	static HaUnit stopped;
+
+	stopped = (HaUnit){.directory = unit.directory};
+	if (!ha_unit_check_programs(&unit, target.programs.text, fault))
+		return false;
+	if (unit.file.text[0] == '\0')
+		ha_unit_find_by_command(&stopped, target.config.text[0] != '\0' ? target.config.text : NULL);
+	return unit.file.text[0] != '\0' || strcmp(stopped.name, unit.name) == 0 ||
+		ha_fault(fault, "run pg_haops service first", "pg_haops would not find %s while the server is stopped",
+				 unit.name);
+}
+
+/* The old instance is stopped, because it retries the old programs for ever after a reboot during the upgrade. */
+static bool
+switch_instance(HaFault *fault)
+{
+	static HaUnit next;
+
+	next = (HaUnit){.directory = ha_machine_absolute(ha_machine_after_move(unit.directory.text).text)};
+	snprintf(next.name, sizeof(next.name), "%.200s", ha_machine_cluster(target.packaged_major).unit.text);
+	if (strcmp(next.name, unit.name) == 0)
+		return true;
+	if (runs_systemd() && ha_unit_control(&unit, "stop", &(HaFault){0}))
+		(void) ha_unit_control(&unit, "reset-failed", &(HaFault){0});
+	return ha_unit_take_over(&next, unit.name, fault);
+}
+
+static bool
+carry_out_switch(Step step, HaFault *fault)
+{
+	bool is_listed = ha_machine_log() != NULL;
+
+	if (target.programs.text[0] == '\0')
+		return ha_fault(fault, NULL, "no major upgrade is in progress");
+	if (step == FINISH_SWITCH)
+		follow_listed();
+	if (!has_unit_files() || geteuid() != 0)
+		return !runs_systemd() ||
+			ha_fault(fault, "run the command with sudo", "only root can switch %s to the new programs", unit.name);
+	if (step == CHECK_SWITCH)
+		return is_listed || check_unlisted_unit(fault);
+	if (step == SWITCH)
+		return is_listed ? switch_instance(fault) : ha_unit_switch_programs(&unit, target.programs.text, fault);
+	return !runs_systemd() || ha_unit_reload(fault);
+}
+
+/* pg_ctlcluster does not stop a unit that waits for its next try, which matters while the data is being replaced. */
+static bool
+control_listed(bool start, HaFault *fault)
+{
+	if (!start && target.programs.text[0] != '\0' && geteuid() == 0 && runs_systemd() &&
+		ha_unit_control(&unit, "stop", &(HaFault){0}) && !ha_pgdata_in_use(unit.directory.text, &(pid_t){0}))
+		return true;
+	return ha_machine_control(start, fault);
+}
 
 static Outcome
 carry_out(Order *order)
@@ -57,8 +153,10 @@ carry_out(Order *order)
 				ha_unit_install(&unit, &outcome.fault));
 	else if (order->step == REMOVE)
 		(void) (!ha_unit_find_own(&unit) || ha_unit_remove(&unit, &outcome.fault));
+	else if (order->step == CHECK_SWITCH || order->step == SWITCH || order->step == FINISH_SWITCH)
+		(void) carry_out_switch(order->step, &outcome.fault);
 	else if (ha_machine_log() != NULL)
-		(void) ha_machine_control(order->step == START, &outcome.fault);
+		(void) control_listed(order->step == START, &outcome.fault);
 	else
 		(void) ha_unit_control(&unit, order->step == START ? "start" : "stop", &outcome.fault);
 	if (order->step == INSTALL && outcome.fault.text[0] != '\0')
@@ -112,6 +210,15 @@ ha_server_prepare(const HaLocalPlaces *places, bool wants_service, HaFault *faul
 	if (wants_service && !ha_unit_describe_server(&trial, "/", "/", "", fault))
 		return false;
 	return (unit.name[0] == '\0' && !wants_service) || start_root_child(wants_service, fault);
+}
+
+bool
+ha_server_prepare_switch(const HaLocalPlaces *places, const char *programs, HaFault *fault)
+{
+	target.programs = ha_machine_absolute(programs);
+	target.config = places->config != NULL ? ha_machine_absolute(places->config) : (HaPath){""};
+	target.packaged_major = ha_machine_packaged_major(programs);
+	return ha_server_prepare(places, false, fault);
 }
 
 /* ---- As the owner ---- */
@@ -183,6 +290,25 @@ bool
 ha_server_stop(HaFault *fault)
 {
 	return request(&(Order){STOP}, fault);
+}
+
+bool
+ha_server_check_switch(HaFault *fault)
+{
+	return request(&(Order){CHECK_SWITCH}, fault);
+}
+
+bool
+ha_server_switch(HaFault *fault)
+{
+	return request(&(Order){SWITCH}, fault);
+}
+
+bool
+ha_server_finish_switch(HaFault *fault)
+{
+	follow_listed();
+	return request(&(Order){FINISH_SWITCH}, fault);
 }
 
 bool

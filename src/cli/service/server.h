@@ -15,6 +15,22 @@
  */
 extern bool ha_server_prepare(const HaLocalPlaces *places, bool wants_service, HaFault *fault);
 
+/*
+ * A major upgrade runs this in place of ha_server_prepare(). The root child learns the new programs only here, from
+ * root's own command line, and never runs them.
+ */
+extern bool ha_server_prepare_switch(const HaLocalPlaces *places, const char *programs, HaFault *fault);
+
+/* This function fails if the server's unit could not be switched to those programs, or not by this caller. */
+extern bool ha_server_check_switch(HaFault *fault);
+
+/*
+ * The first function changes the unit's files, and the second makes systemd and this program use them. Between the two,
+ * the caller renames the configuration directory of a listed server. Both can be repeated.
+ */
+extern bool ha_server_switch(HaFault *fault);
+extern bool ha_server_finish_switch(HaFault *fault);
+
 /* This function returns the name of the server's unit, or NULL if it has none. */
 extern const char *ha_server_unit(void);
 

@@ -171,16 +171,21 @@ ha_unit_find_server(HaUnit *unit, const char *config)
 {
 	HaPostmaster postmaster;
 	HaSystemdUnit running;
-	glob_t found = {0};
 
 	if (ha_unit_find_own(unit))
 		return;
 	ha_pgdata_postmaster(unit->directory.text, &postmaster);
 	if (postmaster.alive && ha_systemd_unit_find(postmaster.pid, &running) && running.is_main)
-	{
 		snprintf(unit->name, sizeof(unit->name), "%s", running.name);
-		return;
-	}
+	else
+		ha_unit_find_by_command(unit, config);
+}
+
+void
+ha_unit_find_by_command(HaUnit *unit, const char *config)
+{
+	glob_t found = {0};
+
 	(void) glob(HA_UNIT_FOLDER "/*.service", 0, NULL, &found);
 	(void) glob("/{,usr/}lib/systemd/system/postgres*.service", GLOB_APPEND | GLOB_BRACE, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc && unit->name[0] == '\0'; i++)
@@ -194,23 +199,33 @@ ha_unit_find_server(HaUnit *unit, const char *config)
 /* ---- Changes ---- */
 
 bool
-ha_unit_install(const HaUnit *unit, HaFault *fault)
+ha_unit_write(const HaUnit *unit, HaFault *fault)
 {
 	HaPath folder = unit->file;
+	mode_t mask;
+	bool written;
 
-	if (folder.text[0] != '\0')
-	{
-		mode_t mask = umask(022); /* Other accounts read the file to find the server. */
-		bool written;
+	if (strlen(unit->text) + 1 >= sizeof(unit->text))
+		return ha_fault(fault, NULL, "the service's command is too long");
+	mask = umask(022); /* Other accounts read the file to find the server. */
+	*strrchr(folder.text, '/') = '\0';
+	written = ha_files_make_directory(folder.text, 0755) && ha_files_sync_directory(HA_UNIT_FOLDER) &&
+		ha_files_write(unit->file.text, unit->text, strlen(unit->text), 0644);
+	umask(mask);
+	return written || ha_fault(fault, NULL, "could not write \"%s\": %s", unit->file.text, strerror(errno));
+}
 
-		*strrchr(folder.text, '/') = '\0';
-		written = ha_files_make_directory(folder.text, 0755) &&
-			ha_files_write(unit->file.text, unit->text, strlen(unit->text), 0644);
-		umask(mask);
-		if (!written)
-			return ha_fault(fault, NULL, "could not write \"%s\": %s", unit->file.text, strerror(errno));
-	}
-	return systemctl("daemon-reload", NULL, fault) && systemctl("enable", unit->name, fault);
+bool
+ha_unit_reload(HaFault *fault)
+{
+	return systemctl("daemon-reload", NULL, fault);
+}
+
+bool
+ha_unit_install(const HaUnit *unit, HaFault *fault)
+{
+	return (unit->file.text[0] == '\0' || ha_unit_write(unit, fault)) && ha_unit_reload(fault) &&
+		systemctl("enable", unit->name, fault);
 }
 
 bool

@@ -28,6 +28,9 @@ extern bool ha_unit_check_manager(HaFault *fault);
 /* This function fills in the name of the unit that starts the server in unit->directory. `config` may be NULL. */
 extern void ha_unit_find_server(HaUnit *unit, const char *config);
 
+/* This function does the same by the units' commands alone, as is necessary while the server is stopped. */
+extern void ha_unit_find_by_command(HaUnit *unit, const char *config);
+
 /* This function fills in the name and the file, if a file of ours serves unit->directory. */
 extern bool ha_unit_find_own(HaUnit *unit);
 
@@ -45,6 +48,19 @@ extern bool ha_unit_describe_backup_server(HaUnit *unit, const char *const *argu
 
 /* This function writes the file and enables the unit. */
 extern bool ha_unit_install(const HaUnit *unit, HaFault *fault);
+
+/*
+ * These functions make the unit of a server that is not listed run the programs of another directory; the first only
+ * checks that. Neither runs those programs.
+ */
+extern bool ha_unit_check_programs(const HaUnit *unit, const char *programs, HaFault *fault);
+extern bool ha_unit_switch_programs(const HaUnit *unit, const char *programs, HaFault *fault);
+
+/* This function moves the drop-ins of another instance of the unit's template, and the links that enable it. */
+extern bool ha_unit_take_over(HaUnit *unit, const char *old_name, HaFault *fault);
+
+/* systemd sees the changes of the two functions above only after this one. */
+extern bool ha_unit_reload(HaFault *fault);
 
 /* `verb` is that of systemctl. */
 extern bool ha_unit_control(const HaUnit *unit, const char *verb, HaFault *fault);

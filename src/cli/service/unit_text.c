@@ -15,6 +15,7 @@
 #include "common/files.h"
 #include "common/process.h"
 #include "member/witness.h"
+#include "pgtools/pure/service_text.h"
 
 #define SOCKET_DIRECTORY "/run/postgresql"
 #define DEBIAN_DROP_IN "postgresql@.service.d/" HA_UNIT_DROP_IN
@@ -32,7 +33,8 @@ static const char ordering[] = "After=network-online.target\nWants=network-onlin
 static const char restarting[] = "Restart=on-failure\nRestartSec=100ms\nLimitCORE=0\n";
 static const char at_boot[] = "\n[Install]\nWantedBy=multi-user.target\n";
 
-static void __attribute__((format(printf, 2, 3))) add(HaUnit *unit, const char *format, ...)
+void
+ha_unit_add(HaUnit *unit, const char *format, ...)
 {
 	size_t used = strlen(unit->text);
 	va_list args;
@@ -46,30 +48,30 @@ static void __attribute__((format(printf, 2, 3))) add(HaUnit *unit, const char *
 static void
 add_quoted(HaUnit *unit, const char *word, bool in_command)
 {
-	add(unit, "\"");
+	ha_unit_add(unit, "\"");
 	for (const char *c = word; *c != '\0'; c++)
 	{
 		if ((unsigned char) *c < ' ')
-			add(unit, "\\x%02x", (unsigned char) *c);
+			ha_unit_add(unit, "\\x%02x", (unsigned char) *c);
 		else if (*c == '"' || *c == '\\')
-			add(unit, "\\%c", *c);
+			ha_unit_add(unit, "\\%c", *c);
 		else
-			add(unit, *c == '%' || (*c == '$' && in_command) ? "%c%c" : "%c", *c, *c);
+			ha_unit_add(unit, *c == '%' || (*c == '$' && in_command) ? "%c%c" : "%c", *c, *c);
 	}
-	add(unit, "\"");
+	ha_unit_add(unit, "\"");
 }
 
 static void
-add_command(HaUnit *unit, const char *program, const char *const *arguments)
+add_command(HaUnit *unit, const char *shell, const char *program, const char *const *arguments)
 {
-	add(unit, "ExecStart=");
+	ha_unit_add(unit, "ExecStart=%s", shell);
 	add_quoted(unit, program, true);
 	for (; *arguments != NULL; arguments++)
 	{
-		add(unit, " ");
+		ha_unit_add(unit, " ");
 		add_quoted(unit, *arguments, true);
 	}
-	add(unit, "\n");
+	ha_unit_add(unit, "\n");
 }
 
 /* A file that somebody else has written, or that serves another directory, is never replaced. */
@@ -89,7 +91,7 @@ begin(HaUnit *unit, HaPath file, HaFault *fault)
 						"\"%s\" already exists, and was not created by pg_haops", file.text);
 	unit->file = file;
 	unit->text[0] = '\0';
-	add(unit, HA_UNIT_MARK "%s\n# Make your own changes with: systemctl edit %s\n\n", unit->directory.text, unit->name);
+	ha_unit_add(unit, HA_UNIT_HEADING, unit->directory.text, unit->name);
 	return true;
 }
 
@@ -98,9 +100,9 @@ begin_own(HaUnit *unit, const char *description, HaFault *fault)
 {
 	if (!begin(unit, ha_path(HA_UNIT_FOLDER "/%s", unit->name), fault))
 		return false;
-	add(unit, "[Unit]\nDescription=%s\n%sRequiresMountsFor=", description, ordering);
+	ha_unit_add(unit, "[Unit]\nDescription=%s\n%sRequiresMountsFor=", description, ordering);
 	add_quoted(unit, unit->directory.text, false);
-	add(unit, "\n\n[Service]\nUser=%s\n%s", unit->user, restarting);
+	ha_unit_add(unit, "\n\n[Service]\nUser=%s\n%s", unit->user, restarting);
 	return true;
 }
 
@@ -127,8 +129,6 @@ typedef struct StopCommands
 static void
 read_stop_command(void *self, const char *line)
 {
-	static const char guard[] =
-		"/bin/sh -c '[ \"$$MAINPID/$$EXIT_CODE/$$EXIT_STATUS\" = /exited/0 ] || exec \"$$@\"' - ";
 	StopCommands *stop = self;
 	const char *value = line + strspn(line, " \t");
 	size_t used = strlen(stop->text);
@@ -147,7 +147,7 @@ read_stop_command(void *self, const char *line)
 			stop->text[0] = '\0';
 		else
 			snprintf(stop->text + used, sizeof(stop->text) - used, "ExecStop=%.*s%s%s\n", prefix, value,
-					 strchr("@:", value[prefix]) == NULL ? guard : "", value + prefix);
+					 strchr("@:", value[prefix]) == NULL ? HA_SERVICE_STOP_GUARD : "", value + prefix);
 	}
 	else
 		return;
@@ -169,10 +169,10 @@ add_stop_commands(HaUnit *unit)
 									   .self = &stop},
 					   &end) &&
 		stop.text[0] != '\0')
-		add(unit,
-			"# These are the unit's own stop commands, which are skipped after a clean exit.\n"
-			"# Run pg_haops service again when you change them.\nExecStop=\n%s",
-			stop.text);
+		ha_unit_add(unit,
+					"# These are the unit's own stop commands, which are skipped after a clean exit.\n"
+					"# Run pg_haops service again when you change them.\nExecStop=\n%s",
+					stop.text);
 }
 
 /* A package's PostgreSQL has its socket directory made at boot. Another one that uses that directory may not. */
@@ -183,8 +183,8 @@ add_socket_directory(HaUnit *unit)
 	struct stat about;
 
 	if (account != NULL && lstat(SOCKET_DIRECTORY, &about) == 0 && about.st_uid == account->pw_uid)
-		add(unit, "ExecStartPre=+/bin/sh -c '[ -e $$0 ] || install -d -o %u $$0' " SOCKET_DIRECTORY "\n",
-			(unsigned) account->pw_uid);
+		ha_unit_add(unit, "ExecStartPre=+/bin/sh -c '[ -e $$0 ] || install -d -o %u $$0' " SOCKET_DIRECTORY "\n",
+					(unsigned) account->pw_uid);
 }
 
 /* A drop-in of that name which a package or the administrator has installed already does the job. */
@@ -202,14 +202,20 @@ describe_drop_in(HaUnit *unit, HaFault *fault)
 	if (!begin(unit, file, fault))
 		return false;
 	if (is_debians || (fnmatch("postgresql-[0-9][0-9].service", unit->name, 0) == 0 && is_packaged(unit->name)))
-		add(unit, "%s", strstr(is_debians ? ha_unit_debian_text : ha_unit_pgdg_text, "[Unit]"));
+		ha_unit_add(unit, "%s", strstr(is_debians ? ha_unit_debian_text : ha_unit_pgdg_text, "[Unit]"));
 	else
 	{
-		add(unit, "[Unit]\n%s\n[Service]\n%s", ordering, restarting);
+		ha_unit_add(unit, "[Unit]\n%s\n[Service]\n%s", ordering, restarting);
 		add_stop_commands(unit);
-		add(unit, "%s", at_boot);
+		ha_unit_add(unit, "%s", at_boot);
 	}
 	return end(unit, fault);
+}
+
+bool
+ha_unit_is_own_node(const char *name)
+{
+	return fnmatch("pg_haops-node*.service", name, 0) == 0;
 }
 
 /*
@@ -221,7 +227,7 @@ ha_unit_describe_server(HaUnit *unit, const char *programs, const char *config, 
 {
 	HaPath postgres = ha_path("%s/postgres", programs);
 
-	if (unit->name[0] != '\0' && fnmatch("pg_haops-node*.service", unit->name, 0) != 0)
+	if (unit->name[0] != '\0' && !ha_unit_is_own_node(unit->name))
 		return describe_drop_in(unit, fault);
 	if (programs[0] != '/' || config[0] != '/')
 		return ha_fault(fault, NULL,
@@ -238,15 +244,13 @@ ha_unit_describe_server(HaUnit *unit, const char *programs, const char *config, 
 		return false;
 	add_socket_directory(unit);
 	if (log[0] == '\0')
-		add_command(unit, postgres.text, (const char *const[]){"-D", config, NULL});
+		add_command(unit, "", postgres.text, (const char *const[]){"-D", config, NULL});
 	else
-		add_command(unit, "/bin/sh",
-					(const char *const[]){"-c", "umask 077; exec \"$0\" -D \"$1\" >>\"$2\" 2>&1", postgres.text, config,
-										  log, NULL});
-	add(unit, "Environment=");
-	add_quoted(unit, ha_path("PATH=%s:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", programs).text,
-			   false);
-	add(unit,
+		add_command(unit, HA_SERVICE_LOG_SHELL, postgres.text, (const char *const[]){config, log, NULL});
+	ha_unit_add(unit, "Environment=");
+	add_quoted(unit, ha_path("PATH=%s:" HA_UNIT_SYSTEM_PATH, programs).text, false);
+	ha_unit_add(
+		unit,
 		"\nExecReload=/bin/kill -HUP $MAINPID\nKillMode=mixed\nKillSignal=SIGINT\nTimeoutStopSec=infinity\n"
 		"OOMScoreAdjust=-900\nEnvironment=PG_OOM_ADJUST_FILE=/proc/self/oom_score_adj PG_OOM_ADJUST_VALUE=0\n%s",
 		at_boot);
@@ -262,7 +266,7 @@ describe_program(HaUnit *unit, const char *description, const char *const *argum
 		return ha_fault(fault, NULL, "could not determine the path of the pg_haops program");
 	if (!begin_own(unit, description, fault))
 		return false;
-	add_command(unit, program.text, arguments);
+	add_command(unit, "", program.text, arguments);
 	return true;
 }
 
@@ -289,9 +293,9 @@ ha_unit_describe_witness(HaUnit *unit, const char *const *arguments, HaFault *fa
 		return true;
 	if (!describe_program(unit, "Witness of a pg_haops cluster", arguments, fault))
 		return false;
-	add(unit, "NoNewPrivileges=yes\nProtectSystem=strict\nReadWritePaths=");
+	ha_unit_add(unit, "NoNewPrivileges=yes\nProtectSystem=strict\nReadWritePaths=");
 	add_quoted(unit, unit->directory.text, false);
-	add(unit, "\n%s", at_boot);
+	ha_unit_add(unit, "\n%s", at_boot);
 	return end(unit, fault);
 }
 
@@ -301,6 +305,6 @@ ha_unit_describe_backup_server(HaUnit *unit, const char *const *arguments, HaFau
 	snprintf(unit->name, sizeof(unit->name), HA_UNIT_BACKUP);
 	if (!describe_program(unit, "Backup server of a pg_haops cluster", arguments, fault))
 		return false;
-	add(unit, "KillMode=mixed\nRestart=always\nRestartSec=2\n%s", at_boot);
+	ha_unit_add(unit, "KillMode=mixed\nRestart=always\nRestartSec=2\n%s", at_boot);
 	return end(unit, fault);
 }

@@ -1,0 +1,80 @@
+/*
+ * layout_mentions.c: of layout_parts.h, finds the files of other programs that name a path of the old version.
+ */
+#include <glob.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/command.h"
+#include "cli/major/layout_parts.h"
+#include "cli/service/server.h"
+#include "cli/service/unit_files.h"
+#include "common/files.h"
+#include "pgtools/pure/ledger.h"
+#include "pgtools/pure/service_text.h"
+
+#define FILE_BYTES_MAX ((size_t) 1024 * 1024)
+
+static const char usual_files[] =
+	"{/etc/{crontab,environment,fstab,profile,rc.local,pgbackrest.conf},"
+	"/etc/{cron.*,default,init.d,ld.so.conf.d,logrotate.d,pgbackrest,pgbackrest/conf.d,profile.d,sudoers.d}/*," HA_UNIT_FOLDER
+	"/{*.service,*.d/*.conf},~/.{profile,bashrc,bash_profile,pgsql_profile}}";
+
+/* The cluster's rules are comments for PostgreSQL, but they count. */
+static bool
+names(const char *file, const char *path)
+{
+	char *text = ha_files_read(file, FILE_BYTES_MAX, NULL);
+	char *rest = text;
+	bool found = false;
+
+	for (const char *line; !found && (line = strsep(&rest, "\n")) != NULL;)
+	{
+		bool is_rule = strncmp(line, HA_LEDGER_HBA, strlen(HA_LEDGER_HBA)) == 0 ||
+			strncmp(line, HA_LEDGER_IDENT, strlen(HA_LEDGER_IDENT)) == 0;
+
+		found = (line[strspn(line, " \t")] != '#' || is_rule) && ha_service_text_find_path(line, NULL, path) != NULL;
+	}
+	free(text);
+	return found;
+}
+
+HaPath
+ha_layout_file_naming(const char *pattern, const char *path)
+{
+	HaPath file = {""};
+	glob_t found = {0};
+
+	(void) glob(pattern, GLOB_BRACE, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc && file.text[0] == '\0'; i++)
+	{
+		if (names(found.gl_pathv[i], path))
+			file = ha_path("%s", found.gl_pathv[i]);
+	}
+	globfree(&found);
+	return file;
+}
+
+/* The switch itself takes care of the commands in the unit of a server that is not listed. */
+static bool
+is_switched(const char *file)
+{
+	HaPath unit = ha_path(HA_UNIT_FOLDER "/%s", ha_server_keeps_command_line() ? ha_server_unit() : "/");
+
+	return strncmp(file, unit.text, strlen(unit.text)) == 0;
+}
+
+void
+ha_layout_tell_outdated(const char *old_path, const char *new_path)
+{
+	glob_t found = {0};
+
+	(void) glob(usual_files, GLOB_BRACE | GLOB_TILDE, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+	{
+		if (!is_switched(found.gl_pathv[i]) && names(found.gl_pathv[i], old_path))
+			ha_command_say("\"%s\" names \"%s\"; after the upgrade, change that to \"%s\"", found.gl_pathv[i], old_path,
+						   new_path);
+	}
+	globfree(&found);
+}
