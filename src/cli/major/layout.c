@@ -10,6 +10,7 @@
 #include "cli/machine.h"
 #include "cli/major/layout_parts.h"
 #include "cli/service/server.h"
+#include "cli/service/unit_files.h"
 #include "common/files.h"
 #include "pgtools/pure/ledger.h"
 
@@ -60,10 +61,11 @@ ha_layout_check(const HaLocal *local, const char *programs, HaFault *fault)
 		return false;
 	if (ha_server_keeps_command_line())
 		ha_command_say("%s will run the programs in \"%s\"", unit, programs);
-	if (ha_server_keeps_command_line() && ha_files_exists(ha_path("/usr/lib/systemd/system/%s", unit).text))
-		ha_command_say("a package has installed %s; before you remove that package, keep the unit with: systemctl edit "
-					   "--full %s",
-					   unit, unit);
+	if (ha_server_keeps_command_line() && ha_files_exists(ha_path("/usr/lib/systemd/system/%s", unit).text) &&
+		!ha_files_exists(ha_path(HA_UNIT_FOLDER "/%s", unit).text))
+		ha_command_say(
+			"before you remove the package of the old version, copy /usr/lib/systemd/system/%s to " HA_UNIT_FOLDER,
+			unit);
 	tell_old_programs(local, ha_machine_absolute(programs).text);
 	return true;
 }

@@ -14,8 +14,13 @@
 #include "cli/command.h"
 #include "cli/machine.h"
 #include "cli/service/unit.h"
+#include "common/clock.h"
 #include "common/files.h"
+#include "common/process.h"
 #include "pgtools/systemd_unit.h"
+
+#define LAUNCH_US (3 * HA_SECOND_US)
+#define POLL_US (10 * HA_US_PER_MS)
 
 typedef enum Step
 {
@@ -129,14 +134,32 @@ carry_out_switch(Step step, HaFault *fault)
 	return !runs_systemd() || ha_unit_reload(fault);
 }
 
-/* pg_ctlcluster does not stop a unit that waits for its next try, which matters while the data is being replaced. */
+static bool
+await_postmaster(void)
+{
+	HaUs until_us = ha_clock_now().mono_us + LAUNCH_US;
+	HaPostmaster postmaster = {0};
+
+	while (!postmaster.alive && ha_clock_now().mono_us < until_us && ha_process_pause(POLL_US))
+		ha_pgdata_postmaster(unit.directory.text, &postmaster);
+	return postmaster.alive;
+}
+
+/*
+ * Clients wait during a major upgrade, and pg_ctlcluster sleeps for two seconds after a start. Nor does it stop a unit
+ * that waits for its next try, which matters while the data is being replaced.
+ */
 static bool
 control_listed(bool start, HaFault *fault)
 {
-	if (!start && target.programs.text[0] != '\0' && geteuid() == 0 && runs_systemd() &&
-		ha_unit_control(&unit, "stop", &(HaFault){0}) && !ha_pgdata_in_use(unit.directory.text, &(pid_t){0}))
-		return true;
-	return ha_machine_control(start, fault);
+	HaFault ignored;
+
+	if (target.programs.text[0] == '\0' || geteuid() != 0 || !runs_systemd())
+		return ha_machine_control(start, fault);
+	if (start)
+		return (ha_unit_begin_start(&unit, &ignored) && await_postmaster()) || ha_machine_control(true, fault);
+	return (ha_unit_control(&unit, "stop", &ignored) && !ha_pgdata_in_use(unit.directory.text, &(pid_t){0})) ||
+		ha_machine_control(false, fault);
 }
 
 static Outcome

@@ -235,6 +235,15 @@ ha_unit_control(const HaUnit *unit, const char *verb, HaFault *fault)
 }
 
 bool
+ha_unit_begin_start(const HaUnit *unit, HaFault *fault)
+{
+	const char *const argv[] = {"/bin/systemctl", "start", "--no-block", unit->name, NULL};
+
+	return ha_process_run(&(HaProcessJob){.argv = argv, .directory = "/", .limit_us = ASK_US}, &(HaProcessEnd){0}) ||
+		ha_fault(fault, NULL, "systemctl could not start %s", unit->name);
+}
+
+bool
 ha_unit_remove(const HaUnit *unit, HaFault *fault)
 {
 	HaPath folder = ha_path(HA_UNIT_FOLDER "/%s.d", unit->name);

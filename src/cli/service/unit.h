@@ -65,6 +65,9 @@ extern bool ha_unit_reload(HaFault *fault);
 /* `verb` is that of systemctl. */
 extern bool ha_unit_control(const HaUnit *unit, const char *verb, HaFault *fault);
 
+/* This function starts the unit, and does not wait for that. */
+extern bool ha_unit_begin_start(const HaUnit *unit, HaFault *fault);
+
 /* This function removes a drop-in. A unit of our own is also stopped and disabled. */
 extern bool ha_unit_remove(const HaUnit *unit, HaFault *fault);
 
