@@ -14,11 +14,11 @@
 #include "pgtools/pure/service_text.h"
 
 #define FILE_BYTES_MAX ((size_t) 1024 * 1024)
-
-static const char usual_files[] =
-	"{/etc/{crontab,environment,fstab,profile,rc.local,pgbackrest.conf},"
-	"/etc/{cron.*,default,init.d,ld.so.conf.d,logrotate.d,pgbackrest,pgbackrest/conf.d,profile.d,sudoers.d}/*," HA_UNIT_FOLDER
-	"/{*.service,*.d/*.conf},~/.{profile,bashrc,bash_profile,pgsql_profile}}";
+#define SYSTEM_FILES "/etc/{crontab,environment,fstab,profile,rc.local,pgbackrest.conf}"
+#define SYSTEM_FOLDERS "/etc/{cron.*,default,init.d,ld.so.conf.d,logrotate.d,pgbackrest{,/conf.d},profile.d,sudoers.d}"
+#define UNIT_FILES HA_UNIT_FOLDER "/{*.service,*.d/*.conf}"
+#define OWNER_FILES "~/.{profile,bashrc,bash_profile,pgsql_profile}"
+#define USUAL_FILES "{" SYSTEM_FILES "," SYSTEM_FOLDERS "/*," UNIT_FILES "," OWNER_FILES "}"
 
 /* The cluster's rules are comments for PostgreSQL, but they count. */
 static bool
@@ -69,7 +69,7 @@ ha_layout_tell_outdated(const char *old_path, const char *new_path)
 {
 	glob_t found = {0};
 
-	(void) glob(usual_files, GLOB_BRACE | GLOB_TILDE, NULL, &found);
+	(void) glob(USUAL_FILES, GLOB_BRACE | GLOB_TILDE, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc; i++)
 	{
 		if (!is_switched(found.gl_pathv[i]) && names(found.gl_pathv[i], old_path))

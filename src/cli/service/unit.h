@@ -46,6 +46,15 @@ ha_unit_describe_server(HaUnit *unit, const char *programs, const char *config, 
 extern bool ha_unit_describe_witness(HaUnit *unit, const char *const *arguments, HaFault *fault);
 extern bool ha_unit_describe_backup_server(HaUnit *unit, const char *const *arguments, HaFault *fault);
 
+/* This is true for the name of a unit that we write for a server which has none. */
+extern bool ha_unit_is_own_node(const char *name);
+
+/* This function appends to unit->text. */
+extern void ha_unit_add(HaUnit *unit, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* This function writes unit->text into unit->file, durably. */
+extern bool ha_unit_write(const HaUnit *unit, HaFault *fault);
+
 /* This function writes the file and enables the unit. */
 extern bool ha_unit_install(const HaUnit *unit, HaFault *fault);
 

@@ -4,7 +4,7 @@
 #ifndef HA_CLI_SERVICE_UNIT_FILES_H
 #define HA_CLI_SERVICE_UNIT_FILES_H
 
-#include "cli/service/unit.h"
+#include "common/path.h"
 
 #define HA_UNIT_FOLDER "/etc/systemd/system"
 #define HA_UNIT_DROP_IN "pg_haops.conf"
@@ -16,14 +16,5 @@
 
 /* This function returns the directory that the file's first line names, or an empty path if the file is not ours. */
 extern HaPath ha_unit_directory_of(const char *file);
-
-/* This is true for the name of a unit that we write for a server which has none. */
-extern bool ha_unit_is_own_node(const char *name);
-
-/* This function appends to unit->text. */
-extern void ha_unit_add(HaUnit *unit, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-/* This function writes unit->text into unit->file, durably. */
-extern bool ha_unit_write(const HaUnit *unit, HaFault *fault);
 
 #endif
