@@ -26,7 +26,7 @@ static HaPath
 folder_of(const HaDrill *drill)
 {
 	return drill->directory != NULL ? ha_path("%s/pg_haops_drill", drill->directory) :
-									  ha_repository_path(drill->repository, "drill");
+									  ha_path("%s/drill", drill->repository->root);
 }
 
 /* What ran in it may have taken our rights away. */
@@ -214,7 +214,7 @@ write_verdict(const HaDrill *drill, json_t *note, int64_t started_us, HaUs began
 static bool
 explain_lock(const HaDrill *drill, HaFault *fault)
 {
-	HaPath notes = ha_repository_path(drill->repository, "notes");
+	HaPath notes = ha_path("%s/notes", drill->repository->root);
 
 	if (access(notes.text, R_OK) != 0)
 		return ha_fault(fault, NULL, "could not read \"%s\": %s", notes.text, strerror(errno));

@@ -206,7 +206,7 @@ static bool
 ask_file(HaRestore *restore, const char *name, HaFault *fault)
 {
 	const HaRepository *repository = restore->plan->catalog->repository;
-	char *script = ha_files_read(ha_repository_path(repository, "questions/%s", name).text, 1 << 20, NULL);
+	char *script = ha_files_read(ha_path("%s/questions/%s", repository->root, name).text, 1 << 20, NULL);
 	size_t bom = script != NULL ? ha_bom_length(script, strlen(script)) : 0;
 	HaQuestion question = {.database = HA_LOGIN_DATABASE, .by_reader = true, .script = bom > 0 ? script + bom : script};
 	bool utf16 = script != NULL && ha_bom_is_utf16(script, strlen(script));
@@ -249,7 +249,7 @@ is_reader_unchanged(HaRestore *restore, const char *name, HaFault *fault)
 static bool
 ask_files(HaRestore *restore, HaFault *fault)
 {
-	HaPath folder = ha_repository_path(restore->plan->catalog->repository, "questions");
+	HaPath folder = ha_path("%s/questions", restore->plan->catalog->repository->root);
 	struct dirent **names;
 	int count = scandir(folder.text, &names, NULL, alphasort);
 	bool ok = count >= 0 || (errno == ENOENT && lstat(folder.text, &(struct stat){0}) != 0) ||

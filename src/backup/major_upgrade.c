@@ -72,7 +72,7 @@ static bool
 check_backup_server(const HaPgTarget *leader, int major, HaTeller advice, HaFault *fault)
 {
 	static const char sql[] = "SELECT repository, last_seen < now() - interval '1 min' OR state <> 'receiving',"
-							  " nullif(to_jsonb(s) -> 'major_versions', 'null') @> $1::jsonb"
+							  " nullif(to_jsonb(s) -> 'later_versions', 'null') @> $1::jsonb"
 							  " FROM haops_internal.backup_server s";
 	char installed[8];
 	PGresult *result;
@@ -97,7 +97,7 @@ check_backup_server(const HaPgTarget *leader, int major, HaTeller advice, HaFaul
 			"PostgreSQL %d to continue",
 			major);
 	else if (PQntuples(result) > 0 && !ha_pgconn_is_true(result, 0, 2))
-		ok = ha_fault(fault, "install them on the backup server's machine, and try again after 30 seconds",
+		ok = ha_fault(fault, "install them on the backup server's machine, and try again after a minute",
 					  "the backup server at %.300s does not find the programs of PostgreSQL %d",
 					  ha_pgconn_text(result, 0, 0), major);
 	PQclear(result);

@@ -1,7 +1,7 @@
 /*
  * major_upgrade.h: keeps a node's WAL archiving working across pg_upgrade, and across the way back.
  *
- * The backup server needs no call: it follows the leader by itself. Both functions run as the owner of
+ * The backup server needs no call: it follows the leader by itself (generation.h). Both functions run as the owner of
  * the data directory.
  */
 #ifndef HA_BACKUP_MAJOR_UPGRADE_H

@@ -12,6 +12,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "backup/programs.h"
 #include "backup/repository.h"
 #include "common/clock.h"
 #include "common/files.h"
@@ -119,6 +120,7 @@ ha_repository_open(HaRepository *repository, const char *directory, bool may_be_
 		return ha_fault(fault, NULL, "could not open directory \"%s\": %s", directory, strerror(errno));
 	if (snprintf(repository->directory, sizeof(repository->directory), "%s", real) >= (int) sizeof(real) / 2)
 		return ha_fault(fault, NULL, "the path \"%.100s...\" is too long", real);
+	memcpy(repository->root, repository->directory, sizeof(repository->root));
 	return may_be_new && is_new(repository) ? ha_private_claim(real, fault) : read_cluster(repository, fault);
 }
 
@@ -154,7 +156,7 @@ write_cluster(const HaRepository *repository, const char *path)
 bool
 ha_repository_begin(const HaRepository *repository, HaFault *fault)
 {
-	static const char *const folders[] = {"wal", "base", "notes", "notes/seals", "aside", "questions"};
+	static const char *const folders[] = {"wal", "base", "notes", "notes/seals", "aside"};
 	HaPath path = ha_repository_path(repository, "cluster");
 	bool ok = (ha_files_exists(path.text) && !ha_repository_has_stanza(repository)) ||
 		write_cluster(repository, path.text);
@@ -164,6 +166,9 @@ ha_repository_begin(const HaRepository *repository, HaFault *fault)
 		path = ha_repository_path(repository, "%s", folders[i]);
 		ok = ha_files_make_directory(path.text, 0700);
 	}
+	if (ok)
+		path = ha_path("%s/questions", repository->root);
+	ok = ok && ha_files_make_directory(path.text, 0700);
 	if (ok)
 		path = ha_repository_path(repository, "restore-wal");
 	ok = ok &&
@@ -180,12 +185,14 @@ ha_repository_find_programs(HaRepository *repository, const char *wanted, HaFaul
 	if (geteuid() == 0)
 		return ha_fault(fault, "run the command as the user who owns the backups",
 						"cannot run PostgreSQL programs as root");
+	if (wanted == NULL && ha_programs_search(NULL, repository->major, repository->programs))
+		return true;
 	if (!ha_pgdata_find_programs(wanted, repository->programs, fault) ||
 		!ha_pgdata_programs_major(repository->programs, &major, fault))
 		return false;
 	return major == repository->major ||
 		ha_fault(fault, "specify the matching PostgreSQL programs with --programs",
-				 "the programs in \"%s\" are from PostgreSQL %d, but the cluster uses PostgreSQL %d",
+				 "the programs in \"%s\" are from PostgreSQL %d, but the backups are from PostgreSQL %d",
 				 repository->programs, major, repository->major);
 }
 
@@ -196,12 +203,14 @@ ha_repository_lock(const HaRepository *repository, HaRepositoryLock lock, HaUs l
 		lock == HA_LOCK_DRILL					? "notes" :
 		lock == HA_LOCK_LIST					? "wal" :
 												  "base";
+	bool is_shared = lock == HA_LOCK_SERVER || lock == HA_LOCK_DRILL; /* by all generations */
+	HaPath path = ha_path("%s/%s", is_shared ? repository->root : repository->directory, folder);
 	HaUs until_us = ha_clock_now().mono_us + limit_us;
 	int fd;
 
 	if (lock == HA_LOCK_DRILL)
-		(void) mkdir(ha_repository_path(repository, "%s", folder).text, 0700); /* a copy may lack it */
-	fd = open(ha_repository_path(repository, "%s", folder).text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		(void) mkdir(path.text, 0700); /* a copy may lack it */
+	fd = open(path.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	/* Where a file system has no locks, one does without. */
 	while (fd >= 0 && flock(fd, (lock == HA_LOCK_READ ? LOCK_SH : LOCK_EX) | LOCK_NB) != 0 && errno == EWOULDBLOCK)

@@ -6,6 +6,7 @@
  *	wal/			pg_receivewal's folder. It holds no byte that is not of the cluster's history
  *	aside/TIME/		WAL behind a fork
  *	base/ID/		a backup that was verified; ID.new is being made, ID.old is being removed
+ *	generations/	the same for each later system identifier of the cluster (generation.h)
  *	notes/			what can't be derived from these. Nothing in it is needed for a restore
  */
 #ifndef HA_BACKUP_REPOSITORY_H
@@ -29,6 +30,7 @@ typedef struct HaStanza
 typedef struct HaRepository
 {
 	char directory[PATH_MAX / 2]; /* real path */
+	char root[PATH_MAX / 2];	  /* the one that the user has named; `directory` is one of its generations */
 	char programs[PATH_MAX];	  /* empty until ha_repository_find_programs() */
 	HaTeller teller;
 	const char *aside; /* NULL, or see ha_repository_look_aside() */
@@ -91,7 +93,7 @@ extern bool ha_repository_look_aside(HaRepository *repository, const char *name,
 /* Writes the file `cluster` from the struct if it is new, and makes what is missing of the rest. */
 extern bool ha_repository_begin(const HaRepository *repository, HaFault *fault);
 
-/* Finds PostgreSQL's programs, which must be of the repository's version, and refuses root. */
+/* Finds PostgreSQL's programs of the repository's version, also elsewhere unless `wanted` is given. Refuses root. */
 extern bool ha_repository_find_programs(HaRepository *repository, const char *wanted, HaFault *fault);
 
 /* Returns a descriptor, which is closed to give the lock up; -1 when it was not to be had within limit_us. */

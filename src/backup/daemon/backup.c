@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "backup/daemon/parts.h"
+#include "backup/generation.h"
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/private.h"
@@ -46,6 +47,8 @@ keep_parts(const HaBackupServer *server)
 	{
 		if (parts[i].run == ha_backup_list && !ha_repository_has_stanza(&server->repository))
 			continue;
+		if (parts[i].run != ha_backup_report && server->repository.programs[0] == '\0')
+			continue;
 		if (parts[i].pid > 0 && waitpid(parts[i].pid, NULL, WNOHANG) != 0)
 		{
 			if (!ha_process_interrupted())
@@ -65,20 +68,29 @@ keep_parts(const HaBackupServer *server)
 	}
 }
 
-static void
+/* This function clears the interrupt in order to wait, and returns whether there was one. */
+static bool
 end_parts(void)
 {
 	HaUs until_us = ha_clock_now().mono_us + END_US;
+	bool interrupted = false;
 
 	for (size_t i = 0; i < PART_COUNT; i++)
 	{
 		while (parts[i].pid > 0 && waitpid(parts[i].pid, NULL, WNOHANG) == 0)
 		{
 			kill(parts[i].pid, ha_clock_now().mono_us < until_us ? SIGTERM : SIGKILL);
-			ha_process_clear_interrupt();
+			if (ha_process_interrupted())
+			{
+				interrupted = true;
+				ha_process_clear_interrupt();
+			}
 			ha_process_pause(20 * HA_US_PER_MS);
 		}
+		parts[i].pid = 0;
+		parts[i].again_us = 0;
 	}
+	return interrupted || ha_process_interrupted();
 }
 
 /* ---- Beginning ---- */
@@ -118,35 +130,31 @@ find_key(HaBackupServer *server, HaFault *fault)
 static bool
 identify(HaBackupServer *server, HaBackupMember join, HaFault *fault)
 {
-	static const char sql[] = "SELECT " HA_BACKUP_IDENTITY_SQL ", current_setting('server_version_num')::int / 10000,"
-							  " pg_size_bytes(current_setting('wal_segment_size')),"
-							  " regexp_replace(current_setting('cluster_name'), '[^a-zA-Z0-9_-]', '_', 'g')"
-							  " FROM pg_control_system()";
-	HaRepository *repository = &server->repository;
-	PGresult *result;
-
 	if (join.port == 0)
 		return ha_fault(fault, "specify the address of a member with --through",
-						"repository \"%s\" is new, so no cluster member is known yet", repository->directory);
-	result = ha_pgconn_query(ha_backup_target(server, join, HA_LOGIN_DATABASE), HA_SQL(sql), fault);
-	if (result == NULL)
-	{
-		snprintf(fault->hint, sizeof(fault->hint),
-				 "check that --through is a member's PostgreSQL address, that its pg_hba.conf allows "
-				 "" HA_LOGIN_BACKUP " to connect from this host, and that the key file was created after the last "
-				 "pg_haops rotate-key");
-		return false;
-	}
-	repository->system_id = (uint64_t) strtoll(ha_pgconn_text(result, 0, 0), NULL, 10);
-	snprintf(repository->cluster_id, sizeof(repository->cluster_id), "%s", ha_pgconn_text(result, 0, 1));
-	repository->cluster_id[strspn(repository->cluster_id, "0123456789abcdef")] = '\0';
-	repository->major = atoi(ha_pgconn_text(result, 0, 2));
-	repository->segment_bytes = (uint32_t) atoi(ha_pgconn_text(result, 0, 3));
-	snprintf(repository->name, sizeof(repository->name), "%s", ha_pgconn_text(result, 0, 4));
-	PQclear(result);
-	return (repository->segment_bytes >= 1 << 20 &&
-			(repository->segment_bytes & (repository->segment_bytes - 1)) == 0) ||
-		ha_fault(fault, NULL, "the server reported an invalid wal_segment_size");
+						"repository \"%s\" is new, so no cluster member is known yet", server->repository.directory);
+	if (ha_backup_identify(server, join, &server->repository, fault))
+		return true;
+	snprintf(fault->hint, sizeof(fault->hint),
+			 "check that --through is a member's PostgreSQL address, that its pg_hba.conf allows "
+			 "" HA_LOGIN_BACKUP " to connect from this host, and that the key file was created after the last "
+			 "pg_haops rotate-key");
+	return false;
+}
+
+/* After a major upgrade it starts without them, so that it can follow the leader, or raise an alert. */
+static bool
+find_programs(HaBackupServer *server, HaBackupMember join, HaFault *fault)
+{
+	HaFault why = {.text = ""};
+
+	if (ha_repository_find_programs(&server->repository, server->order->programs, &why))
+		return true;
+	server->repository.programs[0] = '\0';
+	if (ha_backup_is_upgraded(server, join))
+		return true;
+	*fault = why;
+	return false;
 }
 
 /* Release 1.1, and a database in another encoding, have question marks for what is not ASCII. */
@@ -171,7 +179,7 @@ is_the_only_one(const HaBackupServer *server, HaFault *fault)
 	gethostname(host, sizeof(host) - 1);
 	for (int i = 0; i < HA_MEMBERS_MAX; i++)
 	{
-		HaPath own = ha_path("%s:%s", host, server->repository.directory);
+		HaPath own = ha_path("%s:%s", host, server->repository.root);
 		HaFault ignored;
 		char other[2 * PATH_MAX];
 
@@ -197,7 +205,7 @@ is_not_lost(const HaBackupServer *server, HaBackupMember join, HaFault *fault)
 	HaPath own;
 
 	gethostname(host, sizeof(host) - 1);
-	own = ha_path("%s:%s", host, server->repository.directory);
+	own = ha_path("%s:%s", host, server->repository.root);
 	return !ha_pgconn_value(ha_backup_target(server, join, NULL), HA_SQL(sql), known, sizeof(known), &ignored) ||
 		!is_same_repository(known, own.text) ||
 		ha_fault(fault,
@@ -233,7 +241,7 @@ open_server(HaBackupServer *server, const HaBackupOrder *order, bool may_be_new,
 		return ha_fault(fault, "run the backup server as an unprivileged user",
 						"cannot run PostgreSQL programs as root");
 	if (!find_key(server, fault) || !ha_repository_open(repository, order->directory, may_be_new, teller, fault) ||
-		!ha_pgbackrest_configure(repository, &order->stanza, fault))
+		!ha_generation_open_current(repository, fault) || !ha_pgbackrest_configure(repository, &order->stanza, fault))
 		return false;
 	repository->listed_only = true;
 	repository->stanza.own_repo = repository->stanza.repo;
@@ -242,15 +250,15 @@ open_server(HaBackupServer *server, const HaBackupOrder *order, bool may_be_new,
 						"%s cannot be used with a pgBackRest stanza", order->builtin_option);
 	if (ha_repository_lock(repository, HA_LOCK_SERVER, LOCK_US) < 0)
 		return ha_fault(fault, "stop the other backup server first", "another backup server is running in \"%s\"",
-						repository->directory);
+						repository->root);
 	is_new = repository->system_id == 0 || (ha_repository_has_stanza(repository) && repository->cluster_id[0] == '\0');
 	if (!is_new)
-		ha_resolver_keep_in(repository->directory);
+		ha_resolver_keep_in(repository->root);
 	else if (join.port != 0 && !ha_resolver_lookup(join.host, &(HaHost){""}, fault))
 		return false;
-	if ((is_new && !identify(server, join, fault)) || !ha_repository_find_programs(repository, order->programs, fault))
-		return false;
 	ha_backup_recall(server);
+	if ((is_new && !identify(server, join, fault)) || !find_programs(server, join, fault))
+		return false;
 	if (join.port != 0 && !ha_backup_learn(server, join, &why))
 	{
 		*fault = why;
@@ -274,6 +282,34 @@ ha_backup_check(const HaBackupOrder *order, HaTeller teller, HaFault *fault)
 	return open_server(&server, order, true, teller, fault) && is_the_only_one(&server, fault);
 }
 
+/* The other processes have a copy of the repository, so they start anew whenever its generation or programs change. */
+static void
+serve(HaBackupServer *server)
+{
+	HaRepository *repository = &server->repository;
+	HaFault said = {.text = ""};
+
+	for (;;)
+	{
+		HaBackupMember leader = ha_backup_receive(server, keep_parts);
+		HaFault fault = {.text = ""};
+		bool ok;
+
+		if (end_parts())
+			return;
+		ok = leader.port == 0 || ha_backup_change_generation(server, leader, &fault);
+		if (ha_backup_search_programs(server, repository->programs, &(HaFault){0}) &&
+			!ha_pgbackrest_prepare(repository, &fault))
+		{
+			repository->programs[0] = '\0'; /* The receiver finds them again, which repeats this step. */
+			ok = false;
+		}
+		ha_backup_complain(server, &said, ok ? NULL : &fault);
+		if (!ok && !ha_process_pause(AGAIN_US))
+			return;
+	}
+}
+
 bool
 ha_backup_run(const HaBackupOrder *order, HaTeller teller, HaFault *fault)
 {
@@ -281,19 +317,19 @@ ha_backup_run(const HaBackupOrder *order, HaTeller teller, HaFault *fault)
 
 	umask(077);
 	if (!open_server(&server, order, true, teller, fault) || !is_the_only_one(&server, fault) ||
-		!ha_repository_begin(&server.repository, fault) || !ha_pgbackrest_prepare(&server.repository, fault))
+		!ha_repository_begin(&server.repository, fault) ||
+		(server.repository.programs[0] != '\0' && !ha_pgbackrest_prepare(&server.repository, fault)))
 		return false;
-	ha_resolver_keep_in(server.repository.directory);
+	ha_resolver_keep_in(server.repository.root);
 	ha_backup_note_cluster(&server);
 	server.board->since_us = ha_clock_wall_us();
 	ha_repository_say(&server.repository, "backup server started for cluster %s, with repository \"%s\"",
-					  server.repository.name, server.repository.directory);
+					  server.repository.name, server.repository.root);
 	if (!ha_cell_possible())
 		ha_repository_say(&server.repository,
 						  "user namespaces are not available to this user, so drills are not isolated: a superuser "
 						  "of the cluster could run code in a drill, with full access to the backups");
-	ha_backup_receive(&server, keep_parts);
-	end_parts();
+	serve(&server);
 	return true;
 }
 

@@ -9,6 +9,7 @@
  *	the reporter	writes the catalog to the leader, and gives WAL to standbys			report.c, give.c
  *
  * With pgBackRest as the engine nothing is received, and a fourth process lists its repository (lister.c).
+ * After a major upgrade, all but the first start anew in another generation of the repository (upgrade.c).
  *
  * Any of them may be killed at any moment: what counts is on disk, under its final name only when it is whole.
  */

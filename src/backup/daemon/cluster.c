@@ -46,10 +46,60 @@ ha_backup_member_of(const char *address)
 }
 
 bool
+ha_backup_is_same_cluster(const HaBackupServer *server, const char *cluster_id)
+{
+	return strncmp(cluster_id, server->repository.cluster_id, 2 * HA_SAVED_LINEAGE_BYTES) == 0;
+}
+
+bool
 ha_backup_is_ours(const HaBackupServer *server, const PGresult *result)
 {
 	return (uint64_t) strtoll(ha_pgconn_text(result, 0, 0), NULL, 10) == server->repository.system_id &&
-		strncmp(ha_pgconn_text(result, 0, 1), server->repository.cluster_id, 2 * HA_SAVED_LINEAGE_BYTES) == 0;
+		ha_backup_is_same_cluster(server, ha_pgconn_text(result, 0, 1));
+}
+
+bool
+ha_backup_is_other_generation(const HaBackupServer *server, const PGresult *result)
+{
+	return server->repository.cluster_id[0] != '\0' &&
+		ha_backup_is_same_cluster(server, ha_pgconn_text(result, 0, 1)) && !ha_backup_is_ours(server, result);
+}
+
+bool
+ha_backup_runs_other_generation(const HaBackupServer *server, HaBackupMember member)
+{
+	HaPgTarget target = ha_backup_target(server, member, HA_LOGIN_DATABASE);
+	PGresult *result;
+	bool is_other;
+
+	target.limit_us = HA_BACKUP_ASK_US;
+	result = ha_pgconn_query(target, HA_SQL("SELECT " HA_BACKUP_IDENTITY_SQL " FROM pg_control_system()"),
+							 &(HaFault){0});
+	is_other = ha_backup_is_other_generation(server, result);
+	PQclear(result);
+	return is_other;
+}
+
+bool
+ha_backup_identify(const HaBackupServer *server, HaBackupMember member, HaRepository *identity, HaFault *fault)
+{
+	static const char sql[] = "SELECT " HA_BACKUP_IDENTITY_SQL ", current_setting('server_version_num')::int / 10000,"
+							  " pg_size_bytes(current_setting('wal_segment_size')),"
+							  " regexp_replace(current_setting('cluster_name'), '[^a-zA-Z0-9_-]', '_', 'g')"
+							  " FROM pg_control_system()";
+	PGresult *result = ha_pgconn_query(ha_backup_target(server, member, HA_LOGIN_DATABASE), HA_SQL(sql), fault);
+
+	if (result == NULL)
+		return false;
+	identity->system_id = (uint64_t) strtoll(ha_pgconn_text(result, 0, 0), NULL, 10);
+	snprintf(identity->cluster_id, sizeof(identity->cluster_id), "%s", ha_pgconn_text(result, 0, 1));
+	identity->cluster_id[strspn(identity->cluster_id, "0123456789abcdef")] = '\0';
+	identity->major = atoi(ha_pgconn_text(result, 0, 2));
+	identity->segment_bytes = (uint32_t) atoi(ha_pgconn_text(result, 0, 3));
+	snprintf(identity->name, sizeof(identity->name), "%s", ha_pgconn_text(result, 0, 4));
+	PQclear(result);
+	return (identity->segment_bytes >= 1 << 20 && (identity->segment_bytes & (identity->segment_bytes - 1)) == 0) ||
+		ha_fault(fault, NULL, "the server reported an invalid wal_segment_size");
 }
 
 static char addresses[HA_MEMBERS_MAX * (HA_HOST_SIZE + 10)]; /* as this process knows them */
@@ -91,12 +141,15 @@ learn_settings(const HaBackupServer *server, HaBackupMember member, HaFault *fau
 							  " FROM pg_control_system()";
 	HaBackupBoard *board = server->board;
 	PGresult *result = ha_pgconn_query(ha_backup_target(server, member, HA_LOGIN_DATABASE), HA_SQL(sql), fault);
-	bool ok = result != NULL &&
-		(ha_backup_is_ours(server, result) ||
-		 ha_fault_lasting(fault, "use a separate repository directory for each cluster",
-						  "the server at %s port %u belongs to a different cluster than this repository", member.host,
-						  member.port));
+	bool ok = result != NULL && ha_backup_is_ours(server, result);
 
+	if (ha_backup_is_other_generation(server, result))
+		ha_fault(fault, NULL, "the server at %s port %u has another system identifier than the newest backups",
+				 member.host, member.port);
+	else if (result != NULL && !ok)
+		ha_fault_lasting(fault, "use a separate repository directory for each cluster",
+						 "the server at %s port %u belongs to a different cluster than this repository", member.host,
+						 member.port);
 	if (ok)
 	{
 		snprintf(board->database, sizeof(board->database), "%s", ha_pgconn_text(result, 0, 2));

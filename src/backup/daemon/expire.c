@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "backup/daemon/parts.h"
+#include "backup/generation.h"
 #include "common/clock.h"
 #include "common/files.h"
 
@@ -104,34 +105,57 @@ remove_chain(HaCatalog *catalog, int root)
 	}
 }
 
-static void
-remove_one_chain(HaCatalog *catalog, HaUs keep_us)
+typedef struct Chains
 {
-	HaBackupChain *chain = calloc((size_t) catalog->count + 1, sizeof(HaBackupChain));
-	int *root = calloc((size_t) catalog->count + 1, sizeof(int));
-	int count = 0;
-	int chosen;
-	int sound = -1;
+	HaBackupChain *chain;
+	int *root; /* the index of each chain's full backup in its catalog */
+	int count;
+	int sound;
+	bool has_proven;
+} Chains;
 
-	for (int i = 0; chain != NULL && root != NULL && i < catalog->count; i++)
+static void
+add_chains(Chains *chains, const HaCatalog *catalog, int64_t after_us)
+{
+	chains->has_proven = false;
+	for (int i = 0; chains->chain != NULL && chains->root != NULL && i < catalog->count; i++)
 	{
 		const HaBackup *backup = &catalog->backup[i];
+		int64_t started_us = backup->started_us != 0 ? backup->started_us : backup->checked_us;
+		bool good = backup->state == HA_BACKUP_GOOD;
 
-		if (backup->state <= HA_BACKUP_FAILED || backup->state == HA_BACKUP_UNCHECKED || backup->parent >= 0)
+		if (backup->state <= HA_BACKUP_FAILED || backup->state == HA_BACKUP_UNCHECKED || backup->parent >= 0 ||
+			started_us < after_us)
 			continue;
-		root[count] = i;
-		sound = backup->state == HA_BACKUP_GOOD && backup->bad_pages[0] == '\0' ? count : sound;
-		chain[count++] = (HaBackupChain){backup->started_us != 0 ? backup->started_us : backup->checked_us,
-										 backup->ended_us, backup->state == HA_BACKUP_GOOD,
-										 backup->state == HA_BACKUP_BEHIND_FORK, backup->proven_us != 0};
+		chains->root[chains->count] = i;
+		chains->sound = good && backup->bad_pages[0] == '\0' ? chains->count : chains->sound;
+		chains->has_proven = chains->has_proven || (good && backup->proven_us != 0);
+		chains->chain[chains->count++] = (HaBackupChain){started_us, backup->ended_us, good,
+														 backup->state == HA_BACKUP_BEHIND_FORK,
+														 backup->proven_us != 0};
 	}
-	if (sound >= 0)
-		chain[sound].last_sound = true;
-	chosen = ha_retention_choose(chain, count, keep_us, ha_clock_wall_us());
-	if (chosen >= 0)
-		remove_chain(catalog, root[chosen]);
-	free(chain);
-	free(root);
+}
+
+/* `current` is NULL, or the current generation. Its later chains count too, and one of them must be proven. */
+static void
+remove_one_chain(HaCatalog *catalog, const HaCatalog *current, HaUs keep_us)
+{
+	size_t room = (size_t) catalog->count + (size_t) (current != NULL ? current->count : 0) + 1;
+	Chains chains = {.chain = calloc(room, sizeof(HaBackupChain)), .root = calloc(room, sizeof(int)), .sound = -1};
+	int own_count;
+	int chosen;
+
+	add_chains(&chains, catalog, INT64_MIN);
+	own_count = chains.count;
+	if (current != NULL && own_count > 0)
+		add_chains(&chains, current, chains.chain[own_count - 1].started_us);
+	if (chains.sound >= 0)
+		chains.chain[chains.sound].last_sound = true;
+	chosen = ha_retention_choose(chains.chain, chains.count, keep_us, ha_clock_wall_us());
+	if (chosen >= 0 && chosen < own_count && (current == NULL || chains.has_proven))
+		remove_chain(catalog, chains.root[chosen]);
+	free(chains.chain);
+	free(chains.root);
 }
 
 /* A backup whose manifest is damaged does not say what it needs: all WAL stays as long as it does. */
@@ -229,8 +253,60 @@ ha_backup_expire(HaCatalog *catalog, HaUs keep_us)
 	if (ha_repository_has_stanza(catalog->repository))
 		remove_entries(catalog->repository, "notes", is_of_expired_label, catalog);
 	else
-		remove_one_chain(catalog, keep_us);
+		remove_one_chain(catalog, NULL, keep_us);
 	remove_wal(catalog);
+}
+
+static bool
+has_proven_backup(const HaCatalog *catalog)
+{
+	for (int i = 0; i < catalog->count; i++)
+	{
+		if (catalog->backup[i].state == HA_BACKUP_GOOD && catalog->backup[i].proven_us != 0)
+			return true;
+	}
+	return false;
+}
+
+/* When the last backup of a generation has gone, its WAL is of no use any more. */
+static void
+expire_generation(HaCatalog *catalog, const HaCatalog *current, HaUs keep_us)
+{
+	int64_t kept_us = ha_clock_wall_us() - keep_us;
+	int64_t kept_aside_us = ha_clock_wall_us() - HA_RETENTION_ASIDE_US;
+
+	remove_one_chain(catalog, current, keep_us);
+	remove_wal(catalog);
+	for (int i = 0; i < catalog->count; i++)
+	{
+		if (catalog->backup[i].state > HA_BACKUP_FAILED)
+			return;
+	}
+	remove_entries(catalog->repository, "wal", is_older, &kept_us);
+	remove_entries(catalog->repository, "notes/seals", is_older, &kept_us);
+	remove_entries(catalog->repository, "aside", is_older, &kept_aside_us);
+}
+
+void
+ha_backup_expire_generations(const HaCatalog *current, HaUs keep_us)
+{
+	if (ha_repository_has_stanza(current->repository) || !has_proven_backup(current))
+		return;
+	for (uint64_t id = 0; (id = ha_generation_next_other(current->repository, id)) != 0;)
+	{
+		HaRepository other = *current->repository;
+		HaCatalog catalog = {0};
+		HaFault ignored;
+		int lock = ha_generation_open(&other, id, &ignored) ? ha_repository_lock(&other, HA_LOCK_REMOVE, 0) : -1;
+
+		if (lock < 0)
+			continue;
+		ha_backup_remove_leftovers(&other);
+		if (ha_catalog_open(&catalog, &other, &ignored) && !is_one_away(&catalog, keep_us))
+			expire_generation(&catalog, current, keep_us);
+		ha_catalog_close(&catalog);
+		close(lock);
+	}
 }
 
 void

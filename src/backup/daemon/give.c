@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "backup/daemon/parts.h"
+#include "backup/generation.h"
 #include "common/clock.h"
 #include "common/files.h"
 #include "pgtools/pgconn.h"
@@ -175,7 +176,8 @@ give_member(const HaBackupServer *server, const HaWalFolder *wal, HaLsn until, c
 	HaUs now_us = ha_clock_now().mono_us;
 	HaFault fault;
 
-	if (held == 0 || held >= until)
+	if (held == 0 || held >= until ||
+		(ha_generation_has_several(&server->repository) && ha_backup_runs_other_generation(server, member)))
 		return false;
 	if (known[id].next < held || now_us - known[id].moved_us > GIVE_AGAIN_US)
 		known[id].next = held - held % size;

@@ -105,6 +105,18 @@ extern HaBackupMember ha_backup_member_of(const char *address);
  */
 extern bool ha_backup_is_ours(const HaBackupServer *server, const PGresult *result);
 
+extern bool ha_backup_is_same_cluster(const HaBackupServer *server, const char *cluster_id);
+
+/* This function tells from the same columns whether the server is of this cluster, but of another generation. */
+extern bool ha_backup_is_other_generation(const HaBackupServer *server, const PGresult *result);
+
+/* This function asks a member the same, and returns false if it does not answer. */
+extern bool ha_backup_runs_other_generation(const HaBackupServer *server, HaBackupMember member);
+
+/* This function asks a member for the fields of `identity` that a repository's file `cluster` holds. */
+extern bool
+ha_backup_identify(const HaBackupServer *server, HaBackupMember member, HaRepository *identity, HaFault *fault);
+
 /* Asks a member for the members and what else the board knows of the cluster, and notes them in the repository. */
 extern bool ha_backup_learn(const HaBackupServer *server, HaBackupMember member, HaFault *fault);
 
@@ -114,6 +126,20 @@ extern void ha_backup_recall(const HaBackupServer *server);
 
 /* Logs a fault, unless it is the one in `last`; NULL forgets that. */
 extern void ha_backup_complain(const HaBackupServer *server, HaFault *last, const HaFault *fault);
+
+/* ---- upgrade.c ---- */
+
+/* This function looks for the programs of the open generation. The fault says what to install. */
+extern bool ha_backup_search_programs(const HaBackupServer *server, char programs[PATH_MAX], HaFault *fault);
+
+/* This function returns the later major versions whose programs are installed, as an array that is the caller's. */
+extern json_t *ha_backup_later_versions(const HaBackupServer *server);
+
+/* This function tells whether the repository or one of the members has seen a major upgrade. */
+extern bool ha_backup_is_upgraded(const HaBackupServer *server, HaBackupMember join);
+
+/* This function makes the generation of that leader the current one. No other process of the server may run. */
+extern bool ha_backup_change_generation(HaBackupServer *server, HaBackupMember leader, HaFault *fault);
 
 /* ---- wal.c ---- */
 
@@ -194,6 +220,9 @@ extern bool ha_backup_serve_other_repositories(const HaBackupServer *server);
 /* At most one chain, and the WAL that no backup needs. The caller holds HA_LOCK_REMOVE. */
 extern void ha_backup_expire(HaCatalog *catalog, HaUs keep_us);
 
+/* This function expires the other generations, as if their backups came before those of the current one. */
+extern void ha_backup_expire_generations(const HaCatalog *current, HaUs keep_us);
+
 /* Old notes of drills, and of backups that failed. */
 extern void ha_backup_expire_notes(const HaCatalog *catalog);
 
@@ -202,8 +231,11 @@ extern void ha_backup_remove_leftovers(const HaRepository *repository);
 
 /* ---- The processes, and their parts ---- */
 
-/* Calls `turn` now and then. */
-extern void ha_backup_receive(const HaBackupServer *server, void (*turn)(const HaBackupServer *server));
+/*
+ * Calls `turn` now and then. Returns when it is interrupted, when missing programs have been installed, or when another
+ * generation leads. The result is that leader, or nobody.
+ */
+extern HaBackupMember ha_backup_receive(const HaBackupServer *server, void (*turn)(const HaBackupServer *server));
 extern void ha_backup_schedule(const HaBackupServer *server);
 extern void ha_backup_report(const HaBackupServer *server);
 extern void ha_backup_list(const HaBackupServer *server);

@@ -50,6 +50,7 @@ typedef struct Receiver
 	HaBackupMember member[HA_MEMBERS_MAX];
 	HaPgWatch watch[HA_MEMBERS_MAX];
 	Seen leader;
+	Seen successor; /* the leader, if it is of another generation */
 
 	HaTask task;
 	Seen source;
@@ -94,7 +95,7 @@ read_answer(const Receiver *r, int index, Seen *seen)
 	HaWalFile file;
 
 	*seen = (Seen){.member = r->member[index], .at_us = r->watch[index].answer_us};
-	if (!ha_backup_is_ours(r->server, answer))
+	if (!ha_backup_is_ours(r->server, answer) && !ha_backup_is_other_generation(r->server, answer))
 		return false;
 	seen->lsn = ha_backup_lsn_of(ha_pgconn_text(answer, 0, 2));
 	seen->tli = ha_windows_parse_file(ha_pgconn_text(answer, 0, 3), r->server->repository.segment_bytes, &file) ?
@@ -110,6 +111,7 @@ static bool
 find_leader(Receiver *r, HaUs every_us, HaFault *fault)
 {
 	bool heard = false;
+	bool is_ours = true;
 
 	r->leader = (Seen){0};
 	ha_fault(fault, NULL, "no member has answered yet");
@@ -136,8 +138,15 @@ find_leader(Receiver *r, HaUs every_us, HaFault *fault)
 			ha_fault_lasting(fault, "use a separate repository directory for each cluster",
 							 "the server at %s port %u belongs to a different cluster than this repository",
 							 seen.member.host, seen.member.port);
-		if (seen.tli > r->leader.tli)
-			r->leader = seen;
+		if (seen.tli <= r->leader.tli)
+			continue;
+		r->leader = seen;
+		is_ours = ha_backup_is_ours(r->server, watch->answer);
+	}
+	if (!is_ours)
+	{
+		r->successor = r->leader;
+		r->leader = (Seen){0};
 	}
 	r->server->board->leader = r->leader.member;
 	if (r->leader.tli == 0)
@@ -260,20 +269,45 @@ look_at_room(Receiver *r, HaUs now_us)
 	set_state(r, HA_RECEIVER_FULL, &fault);
 }
 
-void
+/* This function returns true once the missing programs are there. */
+static bool
+look_for_programs(Receiver *r, HaUs now_us)
+{
+	char programs[PATH_MAX];
+	HaFault fault;
+
+	if (now_us < r->again_us)
+		return false;
+	r->again_us = now_us + AGAIN_MAX_US;
+	if (ha_backup_search_programs(r->server, programs, &fault))
+		return true;
+	set_state(r, HA_RECEIVER_ASKING, &fault);
+	return false;
+}
+
+HaBackupMember
 ha_backup_receive(const HaBackupServer *server, void (*turn)(const HaBackupServer *server))
 {
 	static Receiver r;
 	bool hurry = true;
 
-	r.server = server;
-	r.calm_us = ha_clock_now().mono_us;
+	r = (Receiver){.server = server, .calm_us = ha_clock_now().mono_us};
 	do
 	{
 		HaFault why;
 		bool found = find_leader(&r, hurry ? HURRY_EVERY_US : HA_SECOND_US, &why);
 		HaUs now_us = ha_clock_now().mono_us;
 
+		if (r.successor.tli != 0)
+			break;
+		if (server->repository.programs[0] == '\0')
+		{
+			if (look_for_programs(&r, now_us))
+				break;
+			hurry = false;
+			turn(server);
+			continue;
+		}
 		look_at_room(&r, now_us);
 		if (r.task.child.pid != 0)
 			look_after(&r, now_us);
@@ -293,4 +327,7 @@ ha_backup_receive(const HaBackupServer *server, void (*turn)(const HaBackupServe
 		turn(server);
 	} while (ha_process_pause(hurry ? TURN_US : CALM_TURN_US));
 	ha_task_stop(&r.task, SIGINT, 2 * HA_SECOND_US);
+	for (int i = 0; i < HA_MEMBERS_MAX; i++)
+		ha_pgconn_unwatch(&r.watch[i]);
+	return r.successor.member;
 }

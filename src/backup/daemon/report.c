@@ -70,8 +70,10 @@ describe_server(const HaBackupServer *server, const HaCatalog *catalog, const Ha
 	}
 	trouble_us = trouble == NULL ? 0 : trouble_us != 0 ? trouble_us : ha_clock_wall_us();
 	gethostname(host, sizeof(host) - 1);
-	ha_json_set_text(row, "repository", ha_path("%s:%s", host, server->repository.directory).text);
-	ha_json_set_text(row, "reason", trouble != NULL ? trouble->text : board->reason);
+	ha_json_set_text(row, "repository", ha_path("%s:%s", host, server->repository.root).text);
+	ha_json_set_text(row, "reason",
+					 trouble != NULL && server->repository.programs[0] != '\0' ? trouble->text : board->reason);
+	json_object_set_new(row, "later_versions", ha_backup_later_versions(server));
 	ha_json_set_time(row, "since", trouble != NULL ? trouble_us : board->since_us);
 	ha_json_set_lsn(row, "received_lsn", board->received_lsn);
 	ha_json_set_seconds(row, "full_in_s", full_in_us(server, catalog, free_bytes));

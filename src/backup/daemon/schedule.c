@@ -70,6 +70,7 @@ expire(Scheduler *s)
 		return;
 	ha_backup_expire(&s->catalog, s->server->order->keep_us);
 	close(lock);
+	ha_backup_expire_generations(&s->catalog, s->server->order->keep_us);
 	s->may_expire = false;
 	s->expired_us = ha_clock_now().mono_us;
 	s->server->board->changes++;

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "backup/daemon/parts.h"
+#include "backup/generation.h"
 #include "backup/verify.h"
 #include "common/clock.h"
 #include "common/files.h"
@@ -543,18 +544,19 @@ ha_backup_take(const HaBackupServer *server, const HaBackup *parent, bool fresh)
  * so does one whose copy has failed the last drill: the damage may be its own.
  */
 static bool
-ask_for_source(const HaBackupServer *server, HaBackupSource *source, bool *expected, HaFault *fault)
+ask_for_source(const HaBackupServer *server, HaBackupSource *source, const char *excluded, bool *expected,
+			   HaFault *fault)
 {
 	static const char sql[] =
 		"SELECT member, address, this_server, EXISTS (SELECT FROM haops.cluster WHERE kind = 'data'"
 		" AND state IN ('joining', 'unknown', 'deposed primary')) FROM haops.cluster WHERE kind = 'data' AND"
 		" (this_server OR state IN ('following', 'blocked') AND lsn - replay_lsn + lag_bytes < 5e8)"
-		" ORDER BY strpos($1, ',' || member || ',') > 0,"
+		" AND strpos($2, ',' || member || ',') = 0 ORDER BY strpos($1, ',' || member || ',') > 0,"
 		" member IN (SELECT b.source FROM (SELECT * FROM haops.drills WHERE kind = 'restore' LIMIT 1) d"
 		" JOIN haops.backups b USING (backup) WHERE d.verdict = 'failed'), this_server, state <> 'following',"
 		" lsn - replay_lsn + lag_bytes > 16e6, priority, lag_bytes, id DESC LIMIT 1";
 	PGresult *result = ha_pgconn_query(ha_backup_target(server, server->board->leader, NULL),
-									   HA_SQL(sql, source->tried), fault);
+									   HA_SQL(sql, source->tried, excluded), fault);
 
 	if (result == NULL)
 		return false;
@@ -567,6 +569,23 @@ ask_for_source(const HaBackupServer *server, HaBackupSource *source, bool *expec
 		ha_fault(fault, NULL, "no member is available as a backup source");
 }
 
+/* During a major upgrade, a standby can still run the other version. */
+static bool
+ask_for_own_source(const HaBackupServer *server, HaBackupSource *source, bool *expected, HaFault *fault)
+{
+	HaPath excluded = {","};
+
+	for (int i = 0; i < HA_MEMBERS_MAX; i++)
+	{
+		if (!ask_for_source(server, source, excluded.text, expected, fault))
+			return false;
+		if (!ha_generation_has_several(&server->repository) || !ha_backup_runs_other_generation(server, source->member))
+			return true;
+		excluded = ha_path("%s%s,", excluded.text, source->name);
+	}
+	return ha_fault(fault, NULL, "no member is available as a backup source");
+}
+
 /* Just after a failover there is no leader, or no standby follows it yet. */
 bool
 ha_backup_choose_source(const HaBackupServer *server, HaBackupSource *source, HaFault *fault)
@@ -576,7 +595,7 @@ ha_backup_choose_source(const HaBackupServer *server, HaBackupSource *source, Ha
 	bool ok;
 
 	do
-		ok = ask_for_source(server, source, &expected, fault);
+		ok = ask_for_own_source(server, source, &expected, fault);
 	while ((!ok || (source->leads && expected)) && ha_clock_now().mono_us < until_us && ha_process_pause(5 * AGAIN_US));
 	return ok;
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "backup/generation.h"
 #include "backup/pgbackrest/attach.h"
 #include "backup/pgbackrest/command.h"
 #include "backup/pgbackrest/fetch.h"
@@ -144,7 +145,7 @@ ha_pgbackrest_open(HaRepository *repository, const char *directory, const HaStan
 	/* With --stanza the directory may be created, and its owner would then be root. */
 	if ((options->name != NULL && !refuse_root(fault)) ||
 		!ha_repository_open(repository, directory, options->name != NULL, teller, fault) ||
-		!ha_pgbackrest_configure(repository, options, fault) ||
+		!ha_generation_open_current(repository, fault) || !ha_pgbackrest_configure(repository, options, fault) ||
 		(ha_repository_has_stanza(repository) && !refuse_root(fault)))
 		return false;
 	if (options->timeline != 0 && !ha_repository_has_stanza(repository))

@@ -21,7 +21,7 @@ extern bool ha_pgbackrest_configure(HaRepository *repository, const HaStanzaOpti
 /* Makes the control file from which archive-get learns whose WAL is wanted. Needs PostgreSQL's programs. */
 extern bool ha_pgbackrest_prepare(const HaRepository *repository, HaFault *fault);
 
-/* ha_repository_open() for commands. With a stanza the directory may be new: nothing but the stanza has survived. */
+/* Opens the current generation for a command. With a stanza the directory may be new: only the stanza has survived. */
 extern bool ha_pgbackrest_open(HaRepository *repository, const char *directory, const HaStanzaOptions *options,
 							   const char *programs, HaTeller teller, HaFault *fault);
 

@@ -13,7 +13,8 @@ $$;
 CREATE TABLE haops_internal.backup_server (
 	repository text, state text, reason text, since timestamptz, received_lsn pg_lsn, last_seen timestamptz,
 	free_bytes bigint, full_in_s real CHECK (full_in_s BETWEEN 0 AND 1e9), next_backup timestamptz,
-	next_drill timestamptz, archive_state text, archive_file text, archive_reason text, requests text[]);
+	next_drill timestamptz, archive_state text, archive_file text, archive_reason text, requests text[],
+	later_versions integer[]);
 COMMENT ON TABLE haops_internal.backup_server IS
 	'source of haops.backup_server; restore drills check last_seen in the restored data';
 
@@ -180,7 +181,8 @@ BEGIN
 		PERFORM haops_internal.tell_drill(report -> 'server' ->> 'last_drill');
 	END IF;
 	UPDATE haops_internal.backup_server SET (repository, state, reason, since, received_lsn, last_seen, free_bytes,
-		full_in_s, next_backup, next_drill, archive_state, archive_file, archive_reason, requests) = ROW(server.*);
+		full_in_s, next_backup, next_drill, archive_state, archive_file, archive_reason, requests, later_versions)
+		= ROW(server.*);
 	FOR part IN VALUES ('backup', 'backups'), ('restore_window', 'windows'), ('drill', 'drills') LOOP
 		EXECUTE format('WITH new AS (SELECT r FROM json_populate_recordset(NULL::haops_internal.%1$I, $1) r),
 			gone AS (DELETE FROM haops_internal.%1$I t WHERE t::text NOT IN (SELECT r::text FROM new))

@@ -1,6 +1,7 @@
 /*
  * cmd_backups.c: `pg_haops backups` and `pg_haops drill`. They need the repository only.
  */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -9,6 +10,8 @@
 #include "cli/commands.h"
 #include "backup/drill.h"
 #include "backup/drop_search.h"
+#include "backup/generation.h"
+#include "backup/generation_choice.h"
 #include "backup/plan.h"
 #include "backup/verify.h"
 #include "common/files.h"
@@ -29,6 +32,7 @@ static struct
 	const char *until;
 	const char *table;
 	const char *aside;
+	const char *system_id;
 	bool json;
 	bool verify;
 	HaStanzaOptions stanza;
@@ -47,6 +51,7 @@ static const HaOption options[] =
 	  "list only commits that dropped or truncated this\ntable; the time of --commits is then optional", 0, 0},
 	 HA_STANZA_OPTIONS(given.stanza),
 	 HA_TIMELINE_OPTION(given.stanza),
+	 HA_SYSTEM_ID_OPTION(given.system_id),
 	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
@@ -77,13 +82,15 @@ show_reason(const json_t *row, const char *name)
 }
 
 static void
-show(const json_t *backups, const json_t *windows, const json_t *drills)
+show(const json_t *generation)
 {
+	const json_t *backups = json_object_get(generation, "backups");
+	const json_t *windows = json_object_get(generation, "restore_windows");
+	const json_t *drills = json_object_get(generation, "drills");
 	const json_t *row;
 	size_t i;
 
-	printf("cluster %s, PostgreSQL %d; %s free\n\nbackups:%s\n", repository.name, repository.major,
-		   ha_moment_size(ha_files_space(repository.directory)).text, json_array_size(backups) == 0 ? " none" : "");
+	printf("\nbackups:%s\n", json_array_size(backups) == 0 ? " none" : "");
 	json_array_foreach(backups, i, row)
 	{
 		printf("  %-*s  %-11s %-11s %9s %9s  %s%s\n", ha_repository_has_stanza(&repository) ? 33 : 0,
@@ -145,20 +152,68 @@ read_settled_windows(HaCatalog *catalog, HaFault *fault)
 	}
 }
 
+static json_t *
+describe(const HaCatalog *catalog, json_t *windows)
+{
+	return json_pack("{ss so si so so sO}", "cluster", catalog->repository->name, "system_identifier",
+					 json_sprintf("%" PRIu64, catalog->repository->system_id), "major_version",
+					 catalog->repository->major, "backups", ha_catalog_backups(catalog), "restore_windows", windows,
+					 "drills", catalog->drills);
+}
+
+/* A stanza lists its own earlier backups. */
+static json_t *
+describe_other_generations(void)
+{
+	json_t *others = json_array();
+
+	for (uint64_t id = 0;
+		 !ha_repository_has_stanza(&repository) && (id = ha_generation_next_other(&repository, id)) != 0;)
+	{
+		HaRepository other = repository;
+		HaCatalog catalog = {0};
+		HaFault fault;
+
+		if (!ha_generation_open(&other, id, &fault) || !ha_catalog_open(&catalog, &other, &fault))
+			ha_command_warn(&fault);
+		else if (catalog.count > 0)
+			json_array_append_new(others, describe(&catalog, ha_catalog_windows(&catalog)));
+		ha_catalog_close(&catalog);
+	}
+	return others;
+}
+
+static void
+show_all(const json_t *all)
+{
+	const json_t *other;
+	size_t i;
+
+	printf("cluster %s, PostgreSQL %d; %s free\n", repository.name, repository.major,
+		   ha_moment_size(ha_files_space(repository.directory)).text);
+	show(all);
+	json_array_foreach(json_object_get(all, "other_generations"), i, other)
+	{
+		printf("\n\nalso kept: PostgreSQL %d, --system-id %s\n",
+			   (int) json_integer_value(json_object_get(other, "major_version")),
+			   ha_json_text(other, "system_identifier"));
+		show(other);
+	}
+}
+
 static HaExit
 show_catalog(const HaCatalog *catalog, json_t *windows)
 {
-	json_t *backups = ha_catalog_backups(catalog);
-	json_t *all = json_pack("{ss so so sO}", "cluster", repository.name, "backups", backups, "restore_windows", windows,
-							"drills", catalog->drills);
 	bool well = reaches_present(windows);
+	json_t *all = describe(catalog, windows);
 
+	json_object_set_new(all, "other_generations", describe_other_generations());
 	for (int i = 0; i < catalog->count; i++)
 		well = well && catalog->backup[i].state != HA_BACKUP_DAMAGED;
 	if (given.json && json_dumpf(all, stdout, JSON_INDENT(2) | JSON_REAL_PRECISION(12)) == 0)
 		putchar('\n');
 	else
-		show(backups, windows, catalog->drills);
+		show_all(all);
 	json_decref(all);
 	return well ? HA_EXIT_OK : HA_EXIT_UNHEALTHY;
 }
@@ -344,6 +399,18 @@ allow_commits_without_time(int argc, char **argv)
 	}
 }
 
+/* A target that cannot be parsed is refused later, where it is used. */
+static bool
+open_repository(const char *to, HaFault *fault)
+{
+	HaTarget target;
+	bool has_target = to != NULL && ha_target_parse(to, &target, &(HaFault){0});
+
+	return ha_pgbackrest_open(&repository, given.directory, &given.stanza, given.programs, ha_command_teller(),
+							  fault) &&
+		ha_generation_choose(&repository, given.system_id, has_target ? &target : NULL, fault);
+}
+
 int
 ha_cmd_backups(int argc, char **argv)
 {
@@ -364,8 +431,7 @@ ha_cmd_backups(int argc, char **argv)
 		given.commits = "";
 	if (given.directory == NULL || (given.until != NULL && given.commits == NULL))
 		return ha_command_misuse(&command, given.directory == NULL ? "--dir is required" : "--until needs --commits");
-	ok = ha_pgbackrest_open(&repository, given.directory, &given.stanza, given.programs, ha_command_teller(), &fault) &&
-		ha_repository_look_aside(&repository, given.aside, &fault);
+	ok = open_repository(given.commits, &fault) && ha_repository_look_aside(&repository, given.aside, &fault);
 	if (ok && (given.verify || given.commits != NULL))
 		ha_repository_lock(&repository, HA_LOCK_READ, HA_DAY_US);
 	if (ok && given.verify)
@@ -396,6 +462,7 @@ static const HaOption drill_options[] =
 	 {"json", HA_OPTION_FLAG, &given.json, NULL, "print the result as JSON", 0, 0},
 	 HA_STANZA_OPTIONS(given.stanza),
 	 HA_TIMELINE_OPTION(given.stanza),
+	 HA_SYSTEM_ID_OPTION(given.system_id),
 	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
@@ -427,8 +494,7 @@ ha_cmd_drill(int argc, char **argv)
 		return ha_command_misuse(&drill_command, "--drill-dir is not the absolute path of a directory");
 	drill.target = drill.target != NULL ? drill.target : "latest";
 	ha_process_catch_signals();
-	if (!ha_pgbackrest_open(&repository, given.directory, &given.stanza, given.programs, ha_command_teller(), &fault) ||
-		!ha_repository_find_programs(&repository, given.programs, &fault))
+	if (!open_repository(drill.target, &fault) || !ha_repository_find_programs(&repository, given.programs, &fault))
 		return ha_command_fail(&drill_command, &fault);
 	note = ha_drill_run(&drill);
 	verdict = ha_json_text(note, "verdict");

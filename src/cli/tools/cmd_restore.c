@@ -13,6 +13,7 @@
 #include "cli/machine.h"
 #include "cli/reach.h"
 #include "backup/drop_search.h"
+#include "backup/generation_choice.h"
 #include "cli/service/server.h"
 #include "cli/setup/origin.h"
 #include "cli/tools/restore_cluster.h"
@@ -38,6 +39,7 @@ static struct
 	const char *database;
 	const char *programs;
 	const char *aside;
+	const char *system_id;
 	HaOptionList locations;
 	bool as_cluster;
 	bool before_drop;
@@ -92,6 +94,7 @@ static const HaOption options[] =
 	 {"preload", HA_OPTION_TEXT, &restore.preload, "LIBRARIES", "libraries that the recovery needs (none)", 0, 0},
 	 HA_STANZA_OPTIONS(given.stanza),
 	 HA_TIMELINE_OPTION(given.stanza),
+	 HA_SYSTEM_ID_OPTION(given.system_id),
 	 {"programs", HA_OPTION_TEXT, &given.programs, "DIR", "directory of PostgreSQL's programs", 0, 0},
 	 {NULL, HA_OPTION_FLAG, NULL, NULL, NULL, 0, 0}};
 
@@ -280,7 +283,7 @@ prepare_machine(const HaTarget *target, HaFault *fault)
 		given.directory = directory.text;
 	}
 	if (!ha_server_prepare(&cluster.places, cluster.service, fault) ||
-		(is_remote && !ha_remote_begin(&remote, given.directory, target, given.dry_run, fault)) ||
+		(is_remote && !ha_remote_begin(&remote, given.directory, target, given.system_id, given.dry_run, fault)) ||
 		!ha_machine_become_owner(&cluster.places, fault) || !ha_restore_cluster_check(&cluster, restore.use, fault))
 		return false;
 	given.data = cluster.places.data;
@@ -436,6 +439,7 @@ open_and_restore(HaTarget *target, HaFault *fault)
 	bool ok;
 
 	if (!ha_pgbackrest_open(&repository, given.directory, &given.stanza, given.programs, ha_command_teller(), fault) ||
+		!ha_generation_choose(&repository, given.system_id, target, fault) ||
 		!ha_repository_look_aside(&repository, given.aside, fault) ||
 		!ha_repository_find_programs(&repository, given.programs, fault))
 		return false;

@@ -50,12 +50,15 @@ start_program(const char *const *argv, int descriptor, int as)
 
 /* The other machine may be in another time zone, so a time gets its offset here. */
 bool
-ha_remote_begin(HaRemote *remote, const char *directory, const HaTarget *target, bool dry_run, HaFault *fault)
+ha_remote_begin(HaRemote *remote, const char *directory, const HaTarget *target, const char *system_id, bool dry_run,
+				HaFault *fault)
 {
 	const char *path = strchr(directory, '/');
 	HaPath to = ha_path("%s", target->kind == HA_TARGET_TIME ? ha_moment_exact(target->wall_us).text : target->text);
-	HaPath line = ha_path("pg_haops restore --dir %s --to %s --data -%s", ha_command_quoted(path).text,
-						  ha_command_quoted(to.text).text, dry_run ? " --dry-run" : "");
+	HaPath line = ha_path("pg_haops restore --dir %s --to %s --data -%s%s%s", ha_command_quoted(path).text,
+						  ha_command_quoted(to.text).text, dry_run ? " --dry-run" : "",
+						  system_id != NULL ? " --system-id " : "",
+						  system_id != NULL ? ha_command_quoted(system_id).text : "");
 	const char *const argv[] =
 		{"ssh", "-nT", "-oConnectTimeout=30", "-oServerAliveInterval=20", "--", remote->host.text, line.text, NULL};
 	int ends[2];

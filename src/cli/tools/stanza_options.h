@@ -1,5 +1,5 @@
 /*
- * stanza_options.h: the options that name a pgBackRest stanza, for the backup commands.
+ * stanza_options.h: the options that name a pgBackRest stanza or a generation, for the backup commands.
  */
 #ifndef HA_CLI_TOOLS_STANZA_OPTIONS_H
 #define HA_CLI_TOOLS_STANZA_OPTIONS_H
@@ -14,6 +14,10 @@
 
 #define HA_TIMELINE_OPTION(to) \
 	{"timeline", HA_OPTION_NUMBER, &(to).timeline, "N", "the stanza's timeline to use (the cluster's)", 1, INT32_MAX}
+
+#define HA_SYSTEM_ID_OPTION(to) \
+	{"system-id", HA_OPTION_TEXT, &(to), "ID", \
+	 "after a major upgrade: use the backups with this\nsystem identifier (those that fit the target)", 0, 0}
 /* clang-format on */
 
 #endif

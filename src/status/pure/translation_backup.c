@@ -18,6 +18,9 @@ const HaTranslation ha_translations_backup[] = {
 	{"no leader is known", "主库未知"},
 	{"the server at %s port %u belongs to a different cluster than this repository",
 	 "%1 端口 %2 上的服务器与此备份库不属于同一个集群"},
+	{"the cluster now runs PostgreSQL %d: install that version on the backup server's machine, or restart the backup "
+	 "server with --programs",
+	 "集群现已运行 PostgreSQL %1：请在备份服务器所在的机器上安装该版本，或使用 --programs 重启备份服务器"},
 	{"the leader closed the WAL stream", "主库关闭了 WAL 流"},
 	{"no WAL was received for %s, although the leader has newer WAL", "主库有更新的 WAL，但已 %1 未收到 WAL"},
 	{"the repository has less than %s of free space, so WAL streaming is paused and WAL accumulates on the members",

@@ -30,6 +30,9 @@ ALTER TABLE haops_internal.index_usage DROP CONSTRAINT index_usage_pkey,
 	ADD PRIMARY KEY (in_database, member, index_relation);
 ALTER TABLE haops_internal.index_seen DROP CONSTRAINT index_seen_pkey, ADD PRIMARY KEY (in_database, index_relation);
 
+-- The backup server reports the later major versions whose programs it has.
+ALTER TABLE haops_internal.backup_server ADD COLUMN later_versions integer[];
+
 -- These have other arguments now.
 DROP FUNCTION haops_internal.report_statements(timestamptz, timestamptz, boolean, boolean),
 	haops_internal.report_statements_obstacle(json, boolean, boolean),
