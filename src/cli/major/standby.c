@@ -13,12 +13,14 @@
 #include "cli/major/convert.h"
 #include "cli/major/layout.h"
 #include "cli/operate/turn.h"
+#include "common/clock.h"
 #include "common/files.h"
 #include "common/process.h"
 #include "pgtools/member_query.h"
 #include "rejoin/marker.h"
 #include "rejoin/rejoin.h"
 
+#define POLL_US (100 * HA_US_PER_MS)
 #define VERSION_SQL "SELECT current_setting('server_version_num')::int / 10000"
 
 static bool
@@ -168,11 +170,30 @@ begin(HaMajor *major, HaFault *fault)
 	return major->dry_run || ha_major_begin(major, HA_MAJOR_COPYING, fault);
 }
 
+/* The leader still has the deputy's last answer, by which this node has joined already. */
+static bool
+await_server(HaMajor *major, HaFault *fault)
+{
+	static HaStatus own;
+	HaReach *reach = major->reach;
+	const HaMember *self = ha_config_member(&reach->hard.config, reach->hard.id);
+	HaUs until_us = ha_clock_now().mono_us + major->wait_us;
+
+	do
+	{
+		if (!ha_launch_await(&major->local, &reach->contact, self->id, false, major->wait_us, fault))
+			return false;
+		if (ha_contact_member(&reach->contact, self, &own, HA_CONTACT_ONE_US, &(HaFault){0}) &&
+			own.pg.state == HA_PG_STANDBY && own.pg.receiver_running)
+			return true;
+	} while (ha_clock_now().mono_us < until_us && ha_process_pause(POLL_US));
+	return ha_fault(fault, "check the server log, and run pg_haops status",
+					"the server was started, but does not follow the leader yet");
+}
+
 bool
 ha_major_upgrade_standby(HaMajor *major, HaFault *fault)
 {
-	HaReach *reach = major->reach;
-
 	if (major->progress.step != HA_MAJOR_COPIED && !begin(major, fault))
 		return false;
 	if (major->dry_run)
@@ -183,7 +204,7 @@ ha_major_upgrade_standby(HaMajor *major, HaFault *fault)
 		return false;
 	ha_major_resume_archiving(major, false);
 	ha_progress_remove(major->local.data, &major->progress);
-	if (!ha_launch_await(&major->local, &reach->contact, reach->hard.id, false, major->wait_us, fault))
+	if (!await_server(major, fault))
 		return false;
 	printf("this node follows the leader with PostgreSQL %d\n", major->version);
 	ha_major_tell_rest(major);

@@ -124,10 +124,15 @@ all_answer(const Change *change, const HaKey *present, HaFault *fault)
 
 	for (uint32_t i = 0; i < config->member_count; i++)
 	{
+		const HaSummary *summary = ha_status_summary(&change->leader, config->member[i].id);
 		HaOperator *op;
 
 		if (ha_member_is_arbiter(&config->member[i]))
 			continue;
+		if (summary != NULL && (summary->blocks & HA_BLOCK_OTHER_GENERATION))
+			return ha_fault(fault, "finish the major upgrade first, then run pg_haops rotate-key",
+							"%s has another major version than the leader, so it cannot receive a new password",
+							config->member[i].name);
 		op = call(change, &config->member[i], present, fault);
 		if (op == NULL)
 		{

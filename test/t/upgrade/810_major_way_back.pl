@@ -56,7 +56,7 @@ subtest 'when the upgraded leader is lost' => sub {
 	my $cluster = upgraded_cluster(nodes => 2, witnesses => 1, options => "$HaBackup::QUICK\npg_haops.auto_clone = on",
 		lossy => 1);
 
-	like($cluster->command('n1', qw(reinit --member n2 --wait 10)), qr/^1/, 'reinit does not replace the way back');
+	like($cluster->command('n1', qw(reinit n2 --wait 10)), qr/^1/, 'reinit does not replace the way back');
 	$cluster->start('n2') if !$cluster->postmaster('n2');
 	$cluster->power_off('n1');
 	$cluster->pass_time(12);
@@ -88,7 +88,8 @@ subtest 'a standby that was removed or is delayed' => sub {
 
 	like($cluster->go_back('n4'), qr/^1 /, 'a delayed standby is refused');
 	$cluster->stop('n3');
-	like($cluster->command('n1', qw(leave --member n3)), qr/^0/, 'another is removed while it is stopped');
+	like($cluster->command('n1', qw(leave --member n3)), qr/no longer a member.*finish the major upgrade/s,
+		'another is removed while it is stopped, and the key waits');
 	$cluster->start('n3');
 	like($cluster->go_back('n3'), qr/^1 .*removed/s, 'and is refused');
 	like($cluster->upgrade('n2', 18), qr/^1 .*no way back/s, 'neither counts as a way back');

@@ -20,7 +20,7 @@ sub step_is
 	return (eval { HaBackup::read_file($cluster->state_file($name, 'major_upgrade/step')) } // '') eq "$step\n";
 }
 
-# Some steps last only milliseconds, so this loop does not pause.
+# Some steps last only milliseconds, so this loop hardly pauses.
 sub kill_when
 {
 	my ($name, $when, $condition) = @_;
@@ -31,7 +31,7 @@ sub kill_when
 
 	while (!$reached && $cluster->lives($pid) && time < $until)
 	{
-		$reached = $condition->();
+		Time::HiRes::sleep(0.0005) if !($reached = $condition->());
 	}
 	kill 'KILL', $pid;
 	$cluster->until_true(sub { !$cluster->lives($pid) }, 'the command has ended');
