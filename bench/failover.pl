@@ -10,7 +10,8 @@ use Getopt::Long;
 use IO::Handle;
 use JSON::PP;
 use PatroniCluster;
-use POSIX qw(strftime);
+use Poolers;
+use POSIX qw(strftime WNOHANG);
 use Prober;
 use Time::HiRes ();
 
@@ -23,16 +24,18 @@ use constant WAL_MB_SQL => 'SELECT (pg_current_wal_lsn() - redo_lsn) / 1024 ^ 2 
 
 my %option = (runs => 1, mode => 'async', topology => '3', port => 26300, 'interval-ms' => 5);
 GetOptions(\%option, 'fault=s', 'runs=i', 'mode=s', 'topology=s', 'json', 'port=i', 'interval-ms=i', 'compare-plain',
-	'client=s', 'load-mb=i', 'away-s=i', 'consensus=s', 'compare=s', 'scale=i', 'rate=i', 'quiet-s=i', 'set=s@')
+	'client=s', 'load-mb=i', 'away-s=i', 'consensus=s', 'compare=s', 'scale=i', 'rate=i', 'quiet-s=i', 'set=s@',
+	'pooler=s')
 		or exit 2;
 my $with_etcd = ($option{consensus} //= 'builtin') eq 'etcd';
 my @others = (grep({ $_ ne 'none' } split(/,/, $option{compare} // ($with_etcd ? 'witness' : ''))),
 	$option{'compare-plain'} ? 'plain' : ());
 my @kinds = ($option{client} // '') eq 'all' ? @Clients::KINDS : split(/,/, $option{client} // '');
 my $fault = $option{fault} // '';
-my %ends_itself = map { $_ => 1 } qw(kill host switchover);		# nothing has to be undone later
+my %ends_itself = map { $_ => 1 } qw(kill host switchover rolling);	# nothing has to be undone later
 die "usage: see bench/failover\n"
-	if $fault !~ /^(?:kill|host|power|switchover|freeze|partition|stop)$/ || $option{mode} !~ /^a?sync$/ ||
+	if $fault !~ /^(?:kill|host|power|switchover|rolling|freeze|partition|stop)$/ || $option{mode} !~ /^a?sync$/ ||
+	($option{pooler} && ($option{pooler} !~ /^(?:pgbouncer|haproxy)$/ || $fault eq 'partition' || @others || @kinds)) ||
 	$option{topology} !~ /^(?:3|2w)$/ || $option{runs} < 1 || @ARGV ||
 	$option{consensus} !~ /^(?:builtin|etcd)$/ || (@others && (@kinds || $option{'load-mb'})) ||
 	grep({ !/^(?:witness|plain|[0-9a-f]{8})$/ && !(/^(?:bare|patroni)$/ && $fault eq 'kill') } @others) ||
@@ -41,7 +44,9 @@ die "usage: see bench/failover\n"
 
 $option{topology} = '2' if $with_etcd;
 my %common = (%option{qw(mode topology port)}, namespaces => $fault eq 'partition');
-my @clusters = Bench->new(%common, etcd => $with_etcd, web => scalar grep { /haproxy|pooled/ } @kinds);
+$option{scale} //= 10 if $option{pooler};
+my @clusters = Bench->new(%common, etcd => $with_etcd,
+	web => scalar grep { /haproxy|pooled/ } @kinds, $option{pooler} // ());
 for my $label (@others)
 {
 	my %like = (%common, label => $label, port => $option{port} + 40 * @clusters);
@@ -53,6 +58,7 @@ for my $label (@others)
 		: Bench->new(%like, bin => $ENV{BIN} =~ s{^\Q$ENV{PLACE}\E/pg}{$ENV{PLACE}/released/$label}r);
 }
 my $cluster;	# whose turn it is
+my $poolers;
 END { my $status = $?; $_->remove for @clusters; $? = $status }
 $SIG{INT} = $SIG{TERM} = sub { exit 130 };
 
@@ -106,6 +112,18 @@ sub wall_clock
 	return strftime('%Y-%m-%d %H:%M:%S', gmtime(int($ms / 1000))) . sprintf('.%03d UTC', $ms % 1000);
 }
 
+# The command takes so long that the prober must be read meanwhile.
+sub restart_rolling
+{
+	my ($old) = @_;
+	my $pid = $cluster->spawn($old, "$cluster->{bin}/pg_haops", qw(restart --rolling --data), $old->{dir});
+	my $status;
+
+	wait_for('the rolling restart', REJOIN_S, sub { waitpid($pid, WNOHANG) != 0 && defined($status = $?) }, \&idle);
+	die "the rolling restart has failed; see $old->{log}\n" if $status != 0;
+	return;
+}
+
 sub inject
 {
 	my ($old) = @_;
@@ -114,6 +132,7 @@ sub inject
 	$cluster->power_off($old) if $fault eq 'host' || $fault eq 'power';
 	$cluster->start($old) if $fault eq 'kill' || $fault eq 'host';
 	$cluster->program($old, 'switchover', '--data', $old->{dir}) if $fault eq 'switchover';
+	restart_rolling($old) if $fault eq 'rolling';
 	$cluster->freeze($old) if $fault eq 'freeze';
 	$cluster->cut_off($old) if $fault eq 'partition';
 	$cluster->begin_stop($old) if $fault eq 'stop';
@@ -246,7 +265,7 @@ sub run
 	$cluster->sql($old, 'CHECKPOINT') if $option{scale};
 	my $history = "SELECT pg_relation_size('pgbench_history')";
 	my $history_before = $option{scale} && $cluster->sql($old, $history);
-	my $load = $option{scale} && start_pgbench();
+	my ($load) = $poolers ? $poolers->start_load($option{rate}) : $option{scale} && start_pgbench();
 	my $refused = @{ $prober->{refused} };
 	pump($option{'quiet-s'} // ($load ? LOAD_S : 0));
 	die "the leader has changed without a fault\n" if first_by_another($old->{name}, $healthy, $prober);
@@ -277,7 +296,8 @@ sub run
 	$cluster->await_ready($cluster->member($result{new}));
 	$result{ready_s} = now() - $undone;
 	$result{first_start_failed} = $old->{starts} > 1 ? 1 : 0;
-	kill('KILL', -$load) if $load;
+	@result{qw(client_errors slowest_s)} = $poolers->finish_load($began_wall, \&idle) if $poolers;
+	kill('KILL', -$load) if $load && !$poolers;
 	%result = (%result, phases($cluster->member($result{new}), $began_wall));
 	pump(1);
 
@@ -285,6 +305,7 @@ sub run
 	my ($roamed) = grep { $_->[1] eq 'any' && $_->[0] >= $first->[0] && $_->[2] ne $old->{name} } @acks;
 	$result{roaming_s} = $roamed->[0] - $began if $roamed;
 	$result{gap_s} = $first->[0] - (grep { $_->[0] < $first->[0] } @acks)[-1][0];
+	$result{slowest_over_gap_s} = $result{slowest_s} - $result{gap_s} if $poolers;
 	$result{acked} = @acks;
 	$result{dual_acks} = grep { $_->[2] eq $old->{name} && $_->[0] > $first->[0] } @acks;
 	$result{lost_acks} = count_lost($cluster->member($acks[-1][2]));
@@ -325,6 +346,7 @@ for my $new (@clusters)
 		$new->conninfo($leader))) if $option{scale};
 	$new->sql($leader, 'CREATE TABLE haops_bench (client text, seq bigint, PRIMARY KEY (client, seq))');
 }
+$poolers = Poolers->new($clusters[0], $option{pooler}) if $option{pooler};
 my %repair = (rewinds => qr/pg_haops rejoin: rewinding to/, clones => qr/pg_haops rejoin: copied 100 %/);
 my %in_setup = map { $_ => count_logged($repair{$_}) } keys %repair;		# which restarts all members at once
 my (@results, %results_of, $aborted);
@@ -345,6 +367,8 @@ for my $turn (0 .. $option{runs} * @clusters - 1)
 		'run %d: %s: %s -> %s, outage %.3f s (roaming client %.3f s), back after %.3f s, %d acknowledged, %d dual, ' .
 		'%d lost, ready after %.1f s', @$result{qw(run fault_at old new outage_s)}, $result->{roaming_s} // -1,
 		@$result{qw(rejoin_s acked dual_acks lost_acks ready_s)}));
+	say_error(sprintf('run %d: %d client errors, write gap %.3f s, slowest transaction %.3f s',
+		@$result{qw(run client_errors gap_s slowest_s)})) if $poolers;
 }
 $prober->end;
 
@@ -354,7 +378,8 @@ my %summary = (fault => $fault, mode => $option{mode}, topology => $option{topol
 	(map { $_ => total($_, @results) } qw(first_start_failed refused_without_fault)),
 	map { my $what = $_; $_ => spread(map { $_->{$what} } @results) } qw(outage_s gap_s rejoin_s roaming_s),
 	qw(elected_s promote_s open_s ready_s wal_mb),
-	map { "${_}_s" } @kinds);
+	map { "${_}_s" } @kinds, $poolers ? qw(slowest slowest_over_gap) : ());
+@summary{qw(pooler client_errors)} = ($option{pooler}, total('client_errors', @results)) if $poolers;
 $summary{$_} = count_logged($repair{$_}) - $in_setup{$_} for keys %repair;
 for my $label (keys %results_of)
 {
@@ -377,7 +402,8 @@ else
 	printf("%d rows acknowledged, %d dual, %d lost; %d rewinds, %d clones\n",
 		@summary{qw(acked dual_acks lost_acks rewinds clones)});
 	printf("%s: median %.3f max %.3f s\n", $_, map { $_ // -1 } @{ $summary{"${_}_s"} }{qw(median max)})
-		for qw(gap elected promote open rejoin ready), @kinds;
+		for qw(gap elected promote open rejoin ready), @kinds, $poolers ? qw(slowest slowest_over_gap) : ();
+	printf("%d client errors\n", $summary{client_errors}) if $poolers;
 	printf("%s: median %.3f s; ours / that %.3f\n", tr/_/ /r, $summary{"${_}_s"}{median}, $summary{"${_}_ratio"})
 		for map { /^(.*_(?:outage|ready))_ratio$/ } sort keys %summary;
 }
@@ -385,4 +411,5 @@ else
 # The clusters "witness" and "plain" run this build too, so the same guarantees hold for them.
 my @ours = (@results, map { @{ $results_of{$_} // [] } } qw(witness plain));
 my $good = !$aborted && total('dual_acks', @ours) == 0 && ($option{mode} eq 'async' || total('lost_acks', @ours) == 0);
+$good = 0 if $summary{client_errors} && $fault =~ /^(?:switchover|rolling)$/;
 exit($good ? 0 : 1);

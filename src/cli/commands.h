@@ -32,6 +32,7 @@ extern int ha_cmd_vote(int argc, char **argv);
 extern int ha_cmd_consensus(int argc, char **argv);
 extern int ha_cmd_clusters(int argc, char **argv);
 extern int ha_cmd_check_major(int argc, char **argv);
+extern int ha_cmd_pooler(int argc, char **argv);
 extern int ha_cmd_relay(int argc, char **argv);
 extern int ha_cmd_restore(int argc, char **argv);
 extern int ha_cmd_config(int argc, char **argv);

@@ -68,6 +68,7 @@ static const struct
 	{"drill", ha_cmd_drill, "test a restore or a failover", "drill --fault switchover"},
 	{"check-major", ha_cmd_check_major, NULL},
 	{"move", ha_cmd_address, NULL},
+	{"pooler", ha_cmd_pooler, NULL},
 	{"relay", ha_cmd_relay, NULL},
 	{"send", ha_cmd_send, NULL},
 	{"serve", ha_cmd_serve, NULL},

@@ -18,6 +18,7 @@ typedef enum HaFaultCode
 	HA_FAULT_TIMEOUT,		/* of a PostgreSQL connection */
 	HA_FAULT_SERVER_BROKEN, /* no login: its files, memory or data have failed */
 	HA_FAULT_SERVER_FULL,	/* no login: all its connections are used */
+	HA_FAULT_LOGIN_REFUSED, /* A pooler's console answers, but does not let this user in. */
 	HA_FAULT_UNKNOWN_SETTING,
 	HA_FAULT_INVALID_CONFIGURATION,
 	HA_FAULT_DIRECTORY_NOT_EMPTY

@@ -233,8 +233,9 @@ begin_connection(const char *conninfo, const HaPgTarget *login)
 {
 	char password[HA_LOGIN_PASSWORD_SIZE] = "";
 	const char *const names[] = {"dbname", "options", "password", "replication", NULL};
-	const char *const values[] = {conninfo, login->untracked ? OPTIONS " -c pg_stat_statements.track=none" : OPTIONS,
-								  password, login->replication ? "true" : "", NULL};
+	const char *options = login->untracked ? OPTIONS " -c pg_stat_statements.track=none" : OPTIONS;
+	const char *const values[] = {conninfo, login->console ? "" : options, password, login->replication ? "true" : "",
+								  NULL};
 	PGconn *conn = NULL;
 
 	if (login->key == NULL || ha_login_password(login->key, password))
@@ -242,6 +243,18 @@ begin_connection(const char *conninfo, const HaPgTarget *login)
 	ha_mac_wipe(password, sizeof(password));
 	PQsetNoticeProcessor(conn, ignore_notice, NULL);
 	return conn;
+}
+
+/* libpq does not say whether a login has failed before or after the connection was made. */
+static bool
+is_listening(const char *conninfo, HaUs until_us)
+{
+	PGconn *conn = begin_connection(conninfo, &(HaPgTarget){.console = true});
+	bool listens = PQstatus(conn) != CONNECTION_BAD && wait_for(conn, POLLOUT, until_us, &(HaFault){0}) &&
+		PQconnectPoll(conn) != PGRES_POLLING_FAILED;
+
+	PQfinish(conn);
+	return listens;
 }
 
 /* Without blocking, libpq never gives up on a silent host. So each host of a list gets its share of the time. */
@@ -258,8 +271,11 @@ connect_to_any(const HaPgTarget *target, HaUs until_us, HaFault *fault)
 		HaUs now_us = ha_clock_now().mono_us;
 		HaUs share_until_us = now_us + (until_us - now_us) / (more + 1);
 
-		if (connect_until(conn, share_until_us, fault) && (target->replication || settle(conn, until_us, fault)))
+		if (connect_until(conn, share_until_us, fault) &&
+			(target->replication || target->console || settle(conn, until_us, fault)))
 			return conn;
+		if (target->console && fault->code != HA_FAULT_TIMEOUT && is_listening(conninfo, until_us))
+			fault->code = HA_FAULT_LOGIN_REFUSED;
 		PQfinish(conn);
 		if (more == 0 || ha_clock_now().mono_us < share_until_us)
 			return NULL;

@@ -64,6 +64,7 @@ typedef struct HaPgTarget
 	char conninfo[HA_PGCONN_CONNINFO_SIZE];
 	const HaKey *key; /* The password is derived from this key, if there is one. */
 	bool replication;
+	bool console;			/* This is PgBouncer's console, which takes no options and no SET. */
 	bool untracked;			/* pg_stat_statements counts nothing of the session, if the role may turn that off. */
 	const char *login_hint; /* This is the hint when the login fails. */
 	HaFault fault;			/* This says why the conninfo is empty. */

@@ -22,6 +22,7 @@
 #include "pgtools/pgconn.h"
 #include "common/process.h"
 #include "pgtools/schema.h"
+#include "pooler/refusal.h"
 #include "status/pure/members.h"
 #include "status/pure/verdict.h"
 
@@ -302,7 +303,10 @@ break_leader(HaFault *fault)
 	ha_command_say("starting the drill: %s of the leader %s", given.fault, name_of(drill.before.id));
 	drill.outage_us = 0;
 	drill.commits = 0; /* no client was served meanwhile */
-	return ha_contact_request(&given.reach.contact, drill.before.term, &request, &reply, given.reach.limit_us, fault);
+	if (ha_contact_request(&given.reach.contact, drill.before.term, &request, &reply, given.reach.limit_us, fault))
+		return true;
+	return drill.kind == HA_REQUEST_TRANSFER && reply.answer == HA_ANSWER_POOLER_REFUSED &&
+		ha_switchover_explain_pooler(&given.reach, &now, fault);
 }
 
 /* The old leader's client goes on until that member follows. */

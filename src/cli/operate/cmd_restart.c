@@ -378,7 +378,7 @@ roll(HaFault *fault)
 	due = is_due(ha_config_member(&config, first));
 	if (due &&
 		!(ha_reach_would_start(&reach, ha_config_member(&config, first), fault) &&
-		  ha_switchover_check_archive(&reach, &leader, fault)))
+		  ha_switchover_check_archive(&reach, &leader, fault) && ha_switchover_check_poolers(&reach, &leader, fault)))
 		return ha_fault_prefix(fault, "no member was stopped: ");
 	if (due &&
 		ha_pgconn_value(ha_member_target(&reach.contact.key, ha_config_member(&config, first)),

@@ -12,6 +12,7 @@
 #include "common/clock.h"
 #include "common/moment.h"
 #include "common/process.h"
+#include "pooler/refusal.h"
 #include "status/pure/members.h"
 #include "status/pure/readiness.h"
 
@@ -226,6 +227,8 @@ request_transfer(HaReach *reach, HaTerm term, HaStatus *before, HaUs *began_us, 
 			return true;
 	} while (reply.answer == HA_ANSWER_NOT_READY && refusal_passes(before, request.member.id) && *began_us < until_us &&
 			 ha_process_pause(4 * AGAIN_US));
+	if (reply.answer == HA_ANSWER_POOLER_REFUSED)
+		return ha_switchover_explain_pooler(reach, before, fault);
 	if (reply.answer == HA_ANSWER_NOT_READY)
 		(void) could_take_over(before, request.member.id, fault); /* the leader's answer has no reason */
 	return false;
@@ -294,7 +297,7 @@ transfer(HaReach *reach, HaFault *fault)
 	if (!check_members(reach, &before, target, fault))
 		return false;
 	if (given.dry_run)
-		return foretell(reach, &before, target, fault);
+		return ha_switchover_check_poolers(reach, &before, fault) && foretell(reach, &before, target, fault);
 	term = before.term;
 	if (!request_transfer(reach, term, &before, &began_us, fault) ||
 		!await_other(reach, before.id, before.term, &after, fault))

@@ -14,6 +14,8 @@
 #include "pgtools/login.h"
 #include "pgtools/pgconn.h"
 #include "common/process.h"
+#include "pooler/hold.h"
+#include "pooler/refusal.h"
 #include "status/pure/members.h"
 #include "status/pure/verdict.h"
 
@@ -175,4 +177,25 @@ ha_switchover_check_archive(HaReach *reach, const HaStatus *leader, HaFault *fau
 			return ha_fault(fault, NULL, "interrupted; nothing was changed");
 	}
 	return true;
+}
+
+/* A leader that lets nobody in cannot show its setting, and that is no reason to keep it. */
+bool
+ha_switchover_check_poolers(HaReach *reach, const HaStatus *leader, HaFault *fault)
+{
+	static HaPoolerList list;
+
+	if (!reach->is_local || !ha_hold_read_setting(&reach->contact.key, leader, &list, &(HaFault){0}) || list.count == 0)
+		return true;
+	return ha_hold_check(&reach->contact.key, leader, ha_command_teller(), fault);
+}
+
+bool
+ha_switchover_explain_pooler(HaReach *reach, const HaStatus *leader, HaFault *fault)
+{
+	static HaEventList events;
+	HaPlace place = ha_operator_place(ha_config_member(&leader->config, leader->id));
+
+	(void) ha_contact_events(&reach->contact, &place, events.record, &events.count, HA_CONTACT_ONE_US, &(HaFault){0});
+	return ha_refusal_explain((HaEventLog){events.count, events.record, NULL}, fault);
 }

@@ -20,4 +20,10 @@ extern bool ha_switchover_check_majority(HaReach *reach, const HaStatus *leader,
  */
 extern bool ha_switchover_check_archive(HaReach *reach, const HaStatus *leader, HaFault *fault);
 
+/* Do the poolers let this machine in? A command that runs elsewhere has no password for them, and checks nothing. */
+extern bool ha_switchover_check_poolers(HaReach *reach, const HaStatus *leader, HaFault *fault);
+
+/* This function makes a fault of the leader's answer HA_ANSWER_POOLER_REFUSED, and returns false. */
+extern bool ha_switchover_explain_pooler(HaReach *reach, const HaStatus *leader, HaFault *fault);
+
 #endif

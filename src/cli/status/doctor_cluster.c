@@ -397,6 +397,7 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 		ask_channels(reach, &answers, findings);
 		ha_doctor_health_checks(reach, config, answers.answered, findings);
 		ha_doctor_databases(reach, &answers.cluster, findings);
+		ha_doctor_poolers(reach, &answers.cluster, findings);
 	}
 	add_diagnosis(reach, &answers, findings);
 }

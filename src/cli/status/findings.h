@@ -57,4 +57,7 @@ extern void ha_doctor_health_checks(HaReach *reach, const HaConfig *config, HaSe
 /* doctor_databases.c: databases that lack the extension, or have an old one. */
 extern void ha_doctor_databases(HaReach *reach, const HaStatus *status, HaFindings *findings);
 
+/* doctor_poolers.c: can this machine pause the poolers, and do they lead to the leader, whose status this is? */
+extern void ha_doctor_poolers(HaReach *reach, const HaStatus *status, HaFindings *findings);
+
 #endif

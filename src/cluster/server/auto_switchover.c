@@ -7,6 +7,7 @@
 
 #include "cluster/server/shmem.h"
 #include "common/clock.h"
+#include "pooler/server/deferral.h"
 #include "status/pure/cluster_event.h"
 #include "status/pure/members.h"
 #include "status/pure/readiness.h"
@@ -67,7 +68,7 @@ start_switchover(HaEngine *engine, HaPg pg, HaId target)
 	ha_engine_facts(engine, &pg);
 	if (ha_engine_node(engine)->role == HA_ROLE_LEADER) /* any other role would forward the request */
 		ha_engine_request(engine, &request);
-	return ha_engine_node(engine)->role == HA_ROLE_TRANSFERRING;
+	return ha_engine_node(engine)->role == HA_ROLE_TRANSFERRING || ha_deferral_is_waiting();
 }
 
 void
@@ -101,7 +102,7 @@ ha_auto_switchover_check(HaEngine *engine, const HaPg *pg)
 
 	/* A leader that is back from a PANIC with its disk still full may crash again before the wait ends. */
 	urgent = (blocks & HA_BLOCK_DISK_FULL) != 0 && now_us - state.promoted_us < wait_us;
-	if (node->role != HA_ROLE_LEADER || now_us < state.retry_us || !(lasted || urgent))
+	if (node->role != HA_ROLE_LEADER || now_us < state.retry_us || !(lasted || urgent) || ha_deferral_is_waiting())
 		return;
 	if (state.attempts == ATTEMPTS_MAX)
 	{

@@ -11,6 +11,7 @@
 #include "common/string.h"
 #include "common/clock.h"
 #include "libpq/libpq-be.h"
+#include "pooler/refusal.h"
 #include "runtime/server/requests.h"
 #include "runtime/server/shmem.h"
 #include "runtime/server/workers.h"
@@ -88,6 +89,18 @@ refuse(const HaStatus *status, const HaReply *reply)
 				 0));
 }
 
+static void
+refuse_for_pooler(void)
+{
+	HaEventList *events = palloc(sizeof(HaEventList));
+	HaFault fault;
+
+	(void) ha_shmem_events(events);
+	(void) ha_refusal_explain((HaEventLog){events->count, events->record, NULL}, &fault);
+	ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("%s", fault.text),
+			errhint("Run \"pg_haops doctor\" on the leader."));
+}
+
 /* The end of a pause is for the leader to do, which may be on its way back: after a restart it needs a fresh lease. */
 static bool
 ask_until_led(const HaRequest *request, HaReply *reply)
@@ -143,6 +156,8 @@ ask(const HaStatus *status, HaRequest *request)
 				 errmsg("the cluster did not answer within %d seconds", ANSWER_TIMEOUT_MS / 1000),
 				 errdetail("The cluster may still carry out the request."),
 				 errhint("Look at haops.cluster and haops.events.")));
+	if (request->kind == HA_REQUEST_TRANSFER && reply.answer == HA_ANSWER_POOLER_REFUSED)
+		refuse_for_pooler();
 	if (reply.answer != HA_ANSWER_DONE)
 		refuse(status, &reply);
 	ereport(LOG, errmsg("pg_haops: the request of role %s was carried out", role_in_ascii()));

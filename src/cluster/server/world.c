@@ -11,6 +11,7 @@
 #include "common/clock.h"
 #include "fence/server/shmem.h"
 #include "pgtools/login.h"
+#include "pooler/server/deferral.h"
 #include "replication/server/shmem.h"
 #include "replication/server/slot_record.h"
 #include "status/pure/cluster_event.h"
@@ -205,6 +206,7 @@ const HaWorld ha_world = {
 	.describe = ha_facts_describe,
 	.take_key = world_take_key,
 	.restart = world_restart,
+	.defer_transfer = ha_deferral_begin,
 	.fatal = world_fatal,
 };
 
@@ -485,6 +487,7 @@ ha_world_turn(HaEngine *engine)
 	take_restored(engine);
 	ha_engine_serve(engine);
 	take_from_others(engine);
+	ha_deferral_progress(engine, &pg);
 	check_watchdog(engine);
 	look_at_commits_in_flight(engine);
 	ha_restart_progress(ha_engine_node(engine));

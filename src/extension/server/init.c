@@ -68,6 +68,8 @@
 #include "replication/server/archive.h"
 #include "replication/server/archive_progress.h"
 #include "etcd/server/relay_process.h"
+#include "pooler/server/agent_process.h"
+#include "pooler/server/shmem.h"
 
 PG_MODULE_MAGIC;
 
@@ -81,7 +83,8 @@ static const HaShmemPart *const shmem_parts[] = {
 	&ha_rejoin_shmem_part,		&ha_cluster_shmem_part,
 	&ha_notify_shmem_part,		&ha_inspect_shmem_part,
 	&ha_recorder_shmem_part,	&ha_inbox_shmem_part,
-	&ha_alerts_shmem_part,		NULL,
+	&ha_alerts_shmem_part,		&ha_pooler_shmem_part,
+	NULL,
 };
 
 static const HaWalSubject *const wal_subjects[] = {
@@ -138,6 +141,7 @@ _PG_init(void)
 	ha_orders_define();
 	ha_web_define();
 	ha_relay_define();
+	ha_agent_process_define();
 	MarkGUCPrefixReserved("pg_haops");
 	ha_sampler_load_callback = ha_recorder_load;
 	ha_sampler_history_callback = ha_recorder_turn;

@@ -13,6 +13,7 @@
 #include "notify/server/channel_admin.h"
 #include "pgtools/login.h"
 #include "pgtools/schema.h"
+#include "pooler/server/agent_process.h"
 #include "settings/server/auth_files.h"
 #include "settings/server/ledger_record.h"
 #include "settings/server/logins.h"
@@ -65,6 +66,7 @@ static const Request requests[] = {
 	{"pg_haops_store", MEMBERS, .carry_out = ha_ledger_store},
 	{"pg_haops_try_rules", MEMBERS, .carry_out = ha_auth_files_try},
 	{"pg_haops_stop", MEMBERS, .carry_out = ha_planned_stop_carry_out},
+	{"pg_haops_pooler_event", MEMBERS, .carry_out = ha_agent_process_record_event},
 	{HA_SCHEMA_CHECK, MEMBERS, .carry_out = ha_extension_update_check},
 	{HA_SCHEMA_UPDATE, MEMBERS, .carry_out = ha_extension_update_update},
 	{HA_SCHEMA_INSTALL, MEMBERS, .carry_out = ha_extension_update_create},

@@ -67,12 +67,33 @@ needs_upgrade(const HaEngine *engine, const HaRequest *request)
 }
 
 void
+ha_ask_decide(HaEngine *engine, const HaRequest *numbered, HaAnswer refusal)
+{
+	const HaMember *member = ha_config_member(&engine->node.hard.config, numbered->member.id);
+	HaEvent event = {.kind = HA_EVENT_REQUEST, .request = numbered};
+	HaRequest asked = *numbered;
+
+	if (refusal != 0)
+	{
+		ha_answer_give(engine, numbered->number, refusal, 0);
+		return;
+	}
+	if (member != NULL)
+		memcpy(asked.member.name, member->name, sizeof(asked.member.name));
+	ha_effects_step(engine, &event);
+
+	/* Not with the answer: a change can outlive that, the leader, and the member that was asked. */
+	if (asked.asker[0] != '\0' && !is_refused(&engine->effects, numbered->number))
+		ha_effects_trail(engine, &asked);
+}
+
+void
 ha_ask_request(HaEngine *engine, HaLink link, const HaRequest *request)
 {
 	const HaMember *member = ha_config_member(&engine->node.hard.config, request->member.id);
 	HaRequest numbered = *request;
 	HaRequest asked;
-	HaEvent event = {.kind = HA_EVENT_REQUEST, .request = &numbered};
+	HaAnswer deferral = 0;
 
 	if (link != 0 && request->asker[0] != '\0')
 		snprintf(numbered.asker, sizeof(numbered.asker),
@@ -101,9 +122,8 @@ ha_ask_request(HaEngine *engine, HaLink link, const HaRequest *request)
 	}
 	if (link == 0 && pass_on(engine, &numbered))
 		return;
-	ha_effects_step(engine, &event);
-
-	/* Not with the answer: a change can outlive that, the leader, and the member that was asked. */
-	if (asked.asker[0] != '\0' && !is_refused(&engine->effects, numbered.number))
-		ha_effects_trail(engine, &asked);
+	if (request->kind == HA_REQUEST_TRANSFER && engine->world.defer_transfer != NULL)
+		deferral = engine->world.defer_transfer(engine->world.self, &engine->node, &numbered);
+	if (deferral != HA_ANSWER_DONE)
+		ha_ask_decide(engine, &numbered, deferral);
 }

@@ -242,6 +242,12 @@ ha_engine_request(HaEngine *engine, const HaRequest *request)
 }
 
 void
+ha_engine_continue_transfer(HaEngine *engine, const HaRequest *request, HaAnswer refusal)
+{
+	ha_ask_decide(engine, request, refusal);
+}
+
+void
 ha_engine_set_times(HaEngine *engine, HaTimes times)
 {
 	engine->node.times = times;

@@ -62,6 +62,12 @@ typedef struct HaWorld
 	/* An operator asks for HA_REQUEST_RESTART, or one of those behind it. */
 	HaAnswer (*restart)(void *self, const HaNode *node, HaRequestKind kind);
 
+	/*
+	 * A switchover is asked for. With 0 the core decides now, and with HA_ANSWER_DONE the owner will pass the request
+	 * to ha_engine_continue_transfer() later. Any other answer refuses it.
+	 */
+	HaAnswer (*defer_transfer)(void *self, const HaNode *node, const HaRequest *request);
+
 	/* An event happened here (own), or was heard of from another member. Keep it for the views; log it when own. */
 	void (*event)(void *self, const HaEventRecord *record, bool own);
 
@@ -142,6 +148,9 @@ extern void ha_engine_flush(HaEngine *engine, HaUs limit_us);
  * answered NOT_LEADER when there is none, and not at all when the leader dies meanwhile: wait with a deadline.
  */
 extern void ha_engine_request(HaEngine *engine, const HaRequest *request);
+
+/* This function lets the core decide on a deferred switchover, or answers it with `refusal` unless that is 0. */
+extern void ha_engine_continue_transfer(HaEngine *engine, const HaRequest *request, HaAnswer refusal);
 
 extern void ha_engine_set_times(HaEngine *engine, HaTimes times);
 

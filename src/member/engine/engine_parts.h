@@ -117,6 +117,9 @@ extern void ha_distrust_events(const HaEngine *engine, HaEventBatch *batch);
 /* A request that came on this link; 0: from the owner of the engine. */
 extern void ha_ask_request(HaEngine *engine, HaLink link, const HaRequest *request);
 
+/* This function gives a numbered request to the core, or answers it with `refusal` unless that is 0. */
+extern void ha_ask_decide(HaEngine *engine, const HaRequest *numbered, HaAnswer refusal);
+
 /* ---- effects.c ---- */
 
 /* One event to its end: reads the clock, lets the core decide, carries the effects out. */

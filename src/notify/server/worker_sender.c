@@ -1,6 +1,6 @@
 /*
  * worker_sender.c: the sender worker. It has notifications sent by its helper (notifier.h), runs the operator's
- * hooks, and keeps the web process running (web.h).
+ * hooks, and keeps the web process (web.h) and the agent for the poolers (agent_process.h) running.
  *
  * It holds no lock and no snapshot, has no database connection, and runs on standbys and during recovery, too. No lease
  * and no failover depends on it. It ends within five seconds, or after on_demote if the postmaster was killed.
@@ -20,6 +20,7 @@
 #include "cluster/server/hooks.h"
 #include "notify/server/sender.h"
 #include "notify/server/standalone.h"
+#include "pooler/server/agent_process.h"
 #include "runtime/server/shmem.h"
 #include "web/server/web.h"
 #include "storage/ipc.h"
@@ -101,6 +102,8 @@ turn(void)
 	log.record = events.record;
 	log.channel = NULL;
 
+	next_ms = ha_agent_process_serve(now);
+	wait_ms = Min(wait_ms, next_ms);
 	ha_hooks_look(&status, log, cluster_text());
 	ha_hooks_serve(now);
 	ha_observe_cluster(&status, log, now);

@@ -1,0 +1,247 @@
+/*
+ * agent.c: see agent.h.
+ */
+#include "pooler/agent.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/path.h"
+#include "member/local.h"
+#include "member/store.h"
+#include "pooler/pause.h"
+#include "pooler/rescue.h"
+#include "pooler/steer.h"
+
+#define AGENT_FILE "pooler_agent"
+
+#define REST_MS 1000
+#define WATCH_MS 100 /* This holds without a leader, or without a server that announces changes. */
+#define SWITCHOVER_MS 3
+#define SWITCHOVER_LIMIT_US (15 * HA_SECOND_US)
+#define TARGET_FIRST_US (1000 * HA_US_PER_MS)
+#define ORPHAN_LIMIT_US (600 * HA_SECOND_US)
+
+static struct
+{
+	int socket; /* This is -1 when the server has ended. */
+	HaId self;
+	HaPoolerList list;
+	HaAgentWish wish;
+	unsigned answered; /* This is the number of the last wish that was served. */
+	bool has_news;
+	bool quits;
+	HaWatch watch;
+	HaPause pause;
+	HaSteering steering;
+	HaRescue rescue;
+} agent;
+
+/* ---- The server ---- */
+
+static void
+listen_to_server(int wait_ms)
+{
+	char message[HA_AGENT_MESSAGE_SIZE];
+	ssize_t size;
+
+	(void) poll(&(struct pollfd){agent.socket, POLLIN, 0}, 1, wait_ms);
+	while (agent.socket >= 0 && (size = recv(agent.socket, message, sizeof(message) - 1, MSG_DONTWAIT)) != 0)
+	{
+		HaAgentWish wish;
+
+		if (size < 0 && (errno == EAGAIN || errno == EINTR))
+			return;
+		if (size < 0)
+			break;
+		message[size] = '\0';
+		agent.has_news = true;
+		agent.quits |= strcmp(message, HA_AGENT_QUIT) == 0;
+		/* NOLINTNEXTLINE(cert-err34-c): the server has printed these numbers by the same format. */
+		if (sscanf(message, HA_AGENT_WISH, &wish.number, &wish.target, &wish.may_refuse) == 3)
+			agent.wish = wish;
+	}
+	agent.socket = -1;
+	agent.wish.number = 0;
+}
+
+static void
+answer_server(bool may_begin)
+{
+	char message[HA_AGENT_MESSAGE_SIZE];
+	int length = snprintf(message, sizeof(message), HA_AGENT_ANSWER, agent.answered, (unsigned) may_begin);
+
+	(void) send(agent.socket, message, (size_t) length, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+/* ---- A switchover ---- */
+
+/* The owner of the last pause may still be resuming, and would end the next one too early. */
+static void
+await_last_pause(void)
+{
+	HaUs until_us = ha_clock_now().mono_us + HA_PAUSE_ROUTE_S * HA_SECOND_US;
+	const HaEventRecord *open;
+
+	while (ha_watch_member(&agent.watch, agent.self) && ha_watch_events(&agent.watch) &&
+		   (open = ha_rescue_open_pause(&agent.watch)) != NULL && open->code == HA_EV_POOLERS_PAUSING)
+	{
+		if (ha_clock_now().mono_us >= until_us)
+		{
+			ha_rescue_end_pause(&agent.list, &agent.watch, open);
+			return;
+		}
+		listen_to_server(WATCH_MS);
+	}
+}
+
+/* This function returns true when a leader accepts writes: another one, or this one after it has given up. */
+static bool
+await_outcome(HaAgentWish wish, HaTerm term)
+{
+	HaWatch *watch = &agent.watch;
+	HaUs began_us = ha_clock_now().mono_us;
+	HaSet skipped = 0;
+
+	for (int i = 0; i < agent.pause.count; i++)
+		skipped |= agent.pause.part[i].failed ? (HaSet) 1 << i : 0;
+	while (ha_clock_now().mono_us < agent.pause.began_us + SWITCHOVER_LIMIT_US)
+	{
+		listen_to_server(SWITCHOVER_MS);
+		if (ha_clock_now().mono_us < began_us + TARGET_FIRST_US && wish.target <= HA_ID_MAX)
+			watch->informant = (HaId) wish.target;
+		if (!ha_watch_leader(watch))
+			continue;
+		if (watch->status.term > term)
+			ha_steer_point(&agent.steering, &agent.list, watch, skipped);
+		if (ha_watch_is_writable(watch) && (watch->status.term > term || agent.wish.number != wish.number))
+			return true;
+	}
+	return false;
+}
+
+static void
+serve_switchover(void)
+{
+	HaAgentWish wish = agent.wish;
+	HaWatch *watch = &agent.watch;
+	const HaPausePart *obstacle;
+	HaTerm term;
+
+	agent.answered = wish.number;
+	await_last_pause();
+	(void) ha_watch_member(watch, (HaId) wish.target); /* This opens the connection before clients wait. */
+	if (!ha_watch_member(watch, agent.self))
+		return;
+	watch->informant = agent.self;
+	term = watch->status.term;
+	obstacle = ha_pause_open(&agent.pause, &agent.list, watch);
+	listen_to_server(0);
+	if (obstacle != NULL && wish.may_refuse)
+	{
+		(void) ha_watch_report(watch,
+							   HA_EVENT(HA_EV_POOLER_REFUSED, obstacle->console.pooler->name,
+										obstacle->console.fault.text));
+		answer_server(false);
+	}
+	else if (agent.wish.number == wish.number)
+	{
+		ha_pause_begin(&agent.pause, HA_EV_POOLERS_PAUSING, SWITCHOVER_LIMIT_US);
+		answer_server(true);
+		(void) ha_pause_end(&agent.pause, await_outcome(wish, term));
+	}
+	ha_pause_close(&agent.pause);
+}
+
+/* ---- At other times ---- */
+
+/* This function returns true if there is a leader. */
+static bool
+look_after_poolers(void)
+{
+	HaWatch *watch = &agent.watch;
+	HaUs heard_us = watch->heard_us;
+	bool has_leader;
+	HaRescueRole role;
+
+	if (agent.has_news)
+		watch->informant = agent.self;
+	has_leader = ha_watch_leader(watch);
+	role = !has_leader												  ? HA_RESCUE_NO_LEADER :
+		watch->status.id == agent.self && ha_watch_is_writable(watch) ? HA_RESCUE_LEADER :
+																		HA_RESCUE_FOLLOWER;
+	if (has_leader)
+		ha_steer_point(&agent.steering, &agent.list, watch, 0);
+	if (agent.has_news && watch->heard_us != heard_us && ha_watch_events(watch))
+	{
+		if (role == HA_RESCUE_LEADER)
+			ha_steer_reconnect(&agent.steering, &agent.list, watch);
+		agent.has_news = ha_rescue_serve(&agent.rescue, &agent.list, watch, role) || role == HA_RESCUE_NO_LEADER;
+	}
+	ha_steer_report(&agent.steering, &agent.list, watch);
+	return has_leader;
+}
+
+/* A file that cannot be read for another reason, such as a failing disk, does not end the agent. */
+static bool
+is_replaced(const char *file, const char *mark)
+{
+	size_t size;
+	char *text = ha_files_read(file, HA_AGENT_MESSAGE_SIZE, &size);
+	bool replaced = text != NULL ? strcmp(text, mark) != 0 : errno == ENOENT;
+
+	free(text);
+	return replaced;
+}
+
+static bool
+read_own_state(const char *state_directory, HaFault *fault)
+{
+	static HaHard hard;
+	HaStoreError error = ha_store_peek(state_directory, &hard);
+
+	if (error != HA_STORE_OK)
+		return ha_fault(fault, NULL, "%s", ha_store_text(error));
+	agent.self = hard.id;
+	agent.watch.config = hard.config;
+	return true;
+}
+
+bool
+ha_agent_run(int socket, const char *state_directory, const char *key_file, const char *setting, HaFault *fault)
+{
+	HaPath file = ha_path("%s/" AGENT_FILE, state_directory);
+	HaPath mark = ha_path("%d\n", (int) getpid());
+
+	agent.socket = socket;
+	agent.watch.heard_us = ha_clock_now().mono_us;
+	if (!ha_pooler_list_parse(setting, &agent.list, fault) || !read_own_state(state_directory, fault) ||
+		!ha_local_read_key(key_file, &agent.watch.key, fault))
+		return false;
+
+	/* With a full disk the agent works all the same, but ends with its server. */
+	(void) ha_files_write(file.text, mark.text, strlen(mark.text), 0600);
+	for (int wait_ms = 0;;)
+	{
+		HaKey key;
+
+		listen_to_server(wait_ms);
+		if (agent.quits ||
+			(agent.socket < 0 &&
+			 (is_replaced(file.text, mark.text) || ha_clock_now().mono_us - agent.watch.heard_us > ORPHAN_LIMIT_US)))
+			return true;
+		if (ha_local_read_key(key_file, &key, &(HaFault){0})) /* The key may have been rotated. */
+			agent.watch.key = key;
+		if (agent.wish.number != 0 && agent.wish.number != agent.answered)
+			serve_switchover();
+		wait_ms = look_after_poolers() && agent.socket >= 0 ? REST_MS : WATCH_MS;
+		ha_watch_end_reports(&agent.watch);
+	}
+}

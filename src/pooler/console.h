@@ -1,0 +1,61 @@
+/*
+ * console.h: a session with the admin console of one PgBouncer.
+ *
+ * Each call has a deadline. Different consoles may be used by different threads once they are prepared.
+ */
+#ifndef HA_POOLER_CONSOLE_H
+#define HA_POOLER_CONSOLE_H
+
+#include "pgtools/pgconn.h"
+#include "pooler/ini.h"
+
+/* A pooler that takes longer for a login or an ordinary command counts as dead. */
+#define HA_CONSOLE_LIMIT_US (1000 * HA_US_PER_MS)
+
+typedef struct HaConsole
+{
+	const HaPooler *pooler;
+	HaPgTarget login;
+	bool is_local; /* The pooler runs on this machine. */
+	PGconn *session;
+	HaFault fault; /* This says why the last call failed. */
+} HaConsole;
+
+typedef struct HaPoolerDatabase
+{
+	char name[HA_DATABASE_NAME_SIZE];
+	HaEndpoint server;
+	bool paused;
+	bool has_connections; /* These are connections to the server. */
+} HaPoolerDatabase;
+
+typedef struct HaPoolerDatabases
+{
+	int count;
+	HaPoolerDatabase *database;
+} HaPoolerDatabases;
+
+/* This function resolves the host name, so only the main thread may call it. It does not connect. */
+extern void ha_console_prepare(HaConsole *console, const HaPooler *pooler);
+extern void ha_console_close(HaConsole *console);
+
+/* The next functions log in when there is no session, and close a session that has failed. */
+extern bool ha_console_connect(HaConsole *console);
+
+/* This function sends a command for one database, or for the whole pooler if `database` is NULL. */
+extern bool ha_console_command(HaConsole *console, const char *command, const char *database, HaUs limit_us);
+
+/* This function replaces the list, which starts as zero, by all databases but the console. */
+extern bool ha_console_databases(HaConsole *console, HaPoolerDatabases *databases);
+extern void ha_console_free_databases(HaPoolerDatabases *databases);
+
+/* This function reads one of PgBouncer's settings. The value is empty if there is no such setting. */
+extern bool ha_console_setting(HaConsole *console, const char *name, char *value, size_t size);
+
+/* This function logs in, and makes sure that the user may pause the pooler. */
+extern bool ha_console_connect_as_admin(HaConsole *console);
+
+/* Has the last call failed although the pooler answers, as with a wrong password or a rejected command? */
+extern bool ha_console_was_refused(const HaConsole *console);
+
+#endif

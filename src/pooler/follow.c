@@ -1,0 +1,146 @@
+/*
+ * follow.c: see follow.h.
+ */
+#include "pooler/follow.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/files.h"
+#include "common/path.h"
+#include "common/signals.h"
+
+#define FILE_BYTES_MAX ((size_t) 16 * 1024 * 1024)
+#define LOCK_TRIES 500
+#define LOCK_AGAIN_US (2 * HA_US_PER_MS)
+
+/* The file itself may be replaced, so its directory is locked. The result is a descriptor to be closed, or -1. */
+static int
+lock_directory(const char *path)
+{
+	HaPath copy = ha_path("%s", path);
+	int directory = open(dirname(copy.text), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	for (int i = 0; directory >= 0 && i < LOCK_TRIES && flock(directory, LOCK_EX | LOCK_NB) != 0; i++)
+		(void) ha_process_pause(LOCK_AGAIN_US);
+	return directory;
+}
+
+static bool
+overwrite(const char *path, const char *text)
+{
+	int file = open(path, O_WRONLY | O_CLOEXEC);
+	size_t length = strlen(text);
+	bool written = file >= 0 && write(file, text, length) == (ssize_t) length && ftruncate(file, (off_t) length) == 0 &&
+		fsync(file) == 0;
+	int error = errno;
+
+	if (file >= 0)
+		close(file);
+	errno = error;
+	return written;
+}
+
+/* A new file is safer in a crash, but it would belong to this user and group, and needs a writable directory. */
+static bool
+write_file(const char *path, const char *text)
+{
+	struct stat about;
+
+	if (stat(path, &about) == 0 && about.st_uid == geteuid() && about.st_gid == getegid() && about.st_nlink == 1 &&
+		ha_files_edit(path, text, strlen(text)))
+		return true;
+	return overwrite(path, text);
+}
+
+/* This function returns the new text, to be freed, or NULL with a fault. */
+static char *
+read_and_rewrite(const char *path, HaIniRewrite *rewrite, bool *changed, HaFault *fault)
+{
+	size_t size;
+	char *before = access(path, W_OK) == 0 ? ha_files_read(path, FILE_BYTES_MAX, &size) : NULL;
+	char *after = before != NULL ? ha_ini_rewrite(before, rewrite) : NULL;
+	bool usable = after != NULL && strlen(before) == size && rewrite->followers > 0;
+
+	if (after == NULL)
+		ha_fault(fault, "let the server's user read and write that file", "could not open file \"%s\": %s", path,
+				 strerror(errno));
+	else if (strlen(before) != size)
+		ha_fault(fault, "save it as UTF-8", "file \"%s\" contains a zero byte", path);
+	else if (!usable)
+		ha_fault(fault, "set host and port of its databases to those of a member, as pg_haops status shows them",
+				 "no database in file \"%s\" points at a member", path);
+	*changed = usable && strcmp(before, after) != 0;
+	free(before);
+	if (usable)
+		return after;
+	free(after);
+	return NULL;
+}
+
+bool
+ha_follow_check(const HaPooler *pooler, HaIniRewrite *rewrite, HaFault *fault)
+{
+	bool changed;
+	char *text = read_and_rewrite(pooler->value[HA_POOLER_FILE], rewrite, &changed, fault);
+	bool usable = text != NULL;
+
+	free(text);
+	return usable;
+}
+
+bool
+ha_follow_rewrite(const HaPooler *pooler, HaIniRewrite *rewrite, bool *changed, HaFault *fault)
+{
+	const char *path = pooler->value[HA_POOLER_FILE];
+	int lock = lock_directory(path);
+	char *text = read_and_rewrite(path, rewrite, changed, fault);
+	bool done = text != NULL &&
+		(!*changed || write_file(path, text) ||
+		 ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno)));
+
+	free(text);
+	if (lock >= 0)
+		close(lock);
+	return done;
+}
+
+/* PgBouncer does not list the fallback "*", only the databases that clients have used through it. */
+static bool
+is_in_effect(const HaPoolerDatabases *databases, const HaIniRewrite *rewrite)
+{
+	bool any_at_member = false;
+
+	for (int i = 0; i < databases->count; i++)
+	{
+		const HaPoolerDatabase *database = &databases->database[i];
+
+		if (ha_endpoint_equal(&database->server, &rewrite->leader) &&
+			(rewrite->sample[0] == '\0' || strcmp(rewrite->sample, database->name) == 0))
+			return true;
+		any_at_member |= ha_endpoint_is_member(&database->server, rewrite->config);
+	}
+	return rewrite->sample[0] == '\0' && !any_at_member;
+}
+
+bool
+ha_follow_reload(HaConsole *console, const HaIniRewrite *rewrite, bool changed)
+{
+	HaPoolerDatabases databases = {0};
+	bool done = changed || ha_console_databases(console, &databases);
+
+	if (done && (changed || rewrite->sample[0] == '\0' || !is_in_effect(&databases, rewrite)))
+		done = ha_console_command(console, "RELOAD", NULL, HA_CONSOLE_LIMIT_US) &&
+			ha_console_databases(console, &databases);
+	if (done && !is_in_effect(&databases, rewrite))
+		done = ha_fault(&console->fault, NULL, "the pooler does not use file \"%s\" after a reload; see its log",
+						console->pooler->value[HA_POOLER_FILE]);
+	ha_console_free_databases(&databases);
+	return done;
+}

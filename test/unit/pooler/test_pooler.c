@@ -1,0 +1,93 @@
+/*
+ * test_pooler.c: the setting pg_haops.poolers, and the rewriting of PgBouncer's file.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "pooler/ini.h"
+
+static HaPoolerList list;
+
+static void
+test_list(void **unused)
+{
+	(void) unused;
+	assert_true(ha_pooler_list_parse(" host=Db1 file=\"/a, b\" ,\n HOST = ::1 port=7 user='商 店' via=vip,", &list,
+									 &(HaFault){0}));
+	assert_int_equal(list.count, 2);
+	assert_string_equal(list.pooler[0].name, "db1:6432");
+	assert_string_equal(list.pooler[0].value[HA_POOLER_FILE], "/a, b");
+	assert_string_equal(list.pooler[1].name, "[::1]:7");
+	assert_string_equal(list.pooler[1].value[HA_POOLER_USER], "商 店");
+	assert_int_equal(list.pooler[1].via.port, 5432);
+}
+
+static void
+test_bad_list(void **unused)
+{
+	static const char *const cases[][2] = {
+		{"10.0.0.1:6432", "pooler 1: a word does not have the form KEY=VALUE"},
+		{"host=a via=b, host=c", "pooler 2: exactly one of \"file\" and \"via\" is required"},
+		{"host=a via=b host=c via=b", "pooler 1: \"host\" is given twice"},
+		{"host=a via=b, host=A via=c", "pooler 2: a:6432 is listed twice"},
+		{"host=a via=b password=secret", "pooler 1: a password is not allowed here"},
+		{"host=a file=leader.ini", "pooler 1: \"file\" must be an absolute path"},
+		{"host=a file='/x", "pooler 1: the value of \"file\" has no closing quote"},
+		{"host=a via=b:0", "pooler 1: \"via\" must have the form HOST:PORT"},
+		{"host=/tmp via=b", "pooler 1: \"host\" must be an address at which all nodes reach the pooler"},
+	};
+	HaFault fault;
+
+	(void) unused;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
+	{
+		assert_false(ha_pooler_list_parse(cases[i][0], &list, &fault));
+		assert_string_equal(fault.text, cases[i][1]);
+	}
+}
+
+static void
+test_rewrite(void **unused)
+{
+	static const HaConfig config = {.member_count = 2,
+									.member = {{.flags = HA_MEMBER_DATA, .sql_host = "n1", .sql_port = 5432},
+											   {.flags = HA_MEMBER_DATA, .sql_host = "n2", .sql_port = 5433}}};
+	static const char *const cases[][2] = {
+		{"shop = host=n1\r\n", "shop = host=n2 port=5433\r\n"},
+		{"\t'商 店'=port = '5432' host='N1' user=x", "\t'商 店'=port = 5433 host=n2 user=x"},
+		{"* = connect_query='it''s host=n1' host=n1 port=5432\n",
+		 "* = connect_query='it''s host=n1' host=n2 port=5433\n"},
+		{"[peers]\n1 = host=n1\n[databases]\na = host=n1\n",
+		 "[peers]\n1 = host=n1\n[databases]\na = host=n2 port=5433\n"},
+		{"left = host=gone port=1\n", "left = host=n2 port=5433\n"},
+		{";a = host=n1\n# b = host=n1\nc = host=n1 port=6000\nd = host=n1,n2\ne = host=n10\nf = dbname=f\n", NULL},
+	};
+
+	(void) unused;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
+	{
+		HaIniRewrite rewrite = {&config, .leader = {"n2", 5433}, .previous = {"gone", 1}};
+		char *text = ha_ini_rewrite(cases[i][0], &rewrite);
+
+		assert_string_equal(text, cases[i][cases[i][1] != NULL]);
+		assert_int_equal(rewrite.followers, cases[i][1] != NULL);
+		free(text);
+	}
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_list),
+		cmocka_unit_test(test_bad_list),
+		cmocka_unit_test(test_rewrite),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
