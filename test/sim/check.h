@@ -64,6 +64,13 @@ typedef struct SimLossCheck
 	} resigned[SIM_HOSTS_MAX];
 } SimLossCheck;
 
+/* This is the state of check_major.c, for each host. */
+typedef struct SimMajorCheck
+{
+	HaId granted[SIM_HOSTS_MAX];	 /* As the leader it has accepted a request that this member go back. */
+	HaUs asked_until[SIM_HOSTS_MAX]; /* It may go back until then, by its own clock. */
+} SimMajorCheck;
+
 typedef struct SimCheck
 {
 	const char *failed; /* name of the checker, NULL = all well */
@@ -85,6 +92,7 @@ typedef struct SimCheck
 	SimUs acked_at; /* last acknowledgement */
 	SimUs led_at;	/* when a leader was open again after the calm began, SIM_NEVER = not yet */
 	SimLossCheck loss;
+	SimMajorCheck major;
 } SimCheck;
 
 /* What a step may have changed. */
@@ -148,6 +156,16 @@ extern bool sim_check_loss_bars(const struct SimWorld *w, const struct SimHost *
 
 /* Would R56 keep the candidate from an election by these voters? */
 extern bool sim_check_loss_in_doubt(struct SimWorld *w, const struct SimHost *candidate, HaSet voters);
+
+/* ---- check_major.c: major upgrades ---- */
+/* This function returns the generation of the host's WAL, as a history names it. */
+extern HaTli sim_generation(const struct SimWorld *w, const struct SimHost *h);
+/* These two compare that with the configuration on the host's disk. */
+extern bool sim_is_of_other_generation(const struct SimWorld *w, const struct SimHost *h);
+extern bool sim_is_of_earlier_generation(const struct SimWorld *w, const struct SimHost *h);
+extern void sim_check_major_step(struct SimWorld *w, const struct SimHost *h, const HaEvent *event, const HaEffects *fx);
+/* This function returns true if the election has gone to an earlier generation. */
+extern bool sim_check_major_elected(struct SimWorld *w, const struct SimHost *h, const SimBefore *before);
 
 /* ---- check_live.c ---- */
 /* In the calm: can nobody be elected any more, whatever the members do? */

@@ -153,7 +153,7 @@ sim_check_promoted(SimWorld *w, const SimHost *h, HaTerm led, int record)
 	{
 		int acked = w->check.term[term].acked;
 
-		if (acked >= 0 && !sim_wal_holds(&w->wal, record, acked))
+		if (acked >= 0 && sim_wal_loses(&w->wal, record, acked))
 			sim_fail(w, h, "leader_holds_acknowledged", "entry %d of term %llu is not in the WAL that leads term %llu",
 					 acked, (unsigned long long) term, (unsigned long long) led);
 	}
@@ -197,8 +197,18 @@ would_grant(SimWorld *w, const SimHost *x, bool now, HaSet *incomplete)
 
 		if (v == NULL || v->out || ha_version_compare(v->durable.config.version, config->version) > 0)
 			continue;
+		if (sim_is_of_earlier_generation(w, x))
+		{
+			set |= ha_set_of(ha_set_first(s));
+			continue;
+		}
 		if (now && sim_check_loss_bars(w, v, x))
 			continue;
+		if (sim_is_of_other_generation(w, v) && v != x)
+		{
+			*incomplete |= ha_set_of(ha_set_first(s));
+			continue;
+		}
 		if (v->pg.half_done || v->pg.consistent_at >= 0)
 		{
 			*incomplete |= ha_set_of(ha_set_first(s));
@@ -236,6 +246,8 @@ sim_check_electable(SimWorld *w, const SimHost *x, bool now)
 	HaSet incomplete = 0;
 	HaSet whole = would_grant(w, x, now, &incomplete);
 
+	if (sim_is_of_other_generation(w, x) && config->leader != x->id)
+		return false;
 	return !x->witness && !x->out && !x->pg.half_done && x->pg.consistent_at < 0 && !w->wal.record[x->pg.tip].rogue &&
 		(config->paused ? config->leader == x->id : ha_set_has(ha_config_data_voters(config), x->id)) &&
 		would_elect(config, whole, incomplete) && !(now && sim_check_loss_in_doubt(w, x, whole | incomplete));
@@ -249,7 +261,7 @@ survives_any_election(SimWorld *w, const SimHost *h, int record)
 	{
 		const SimHost *x = &w->host[i];
 
-		if (!sim_wal_holds(&w->wal, x->pg.tip, record) && sim_check_electable(w, x, false))
+		if (sim_wal_loses(&w->wal, x->pg.tip, record) && sim_check_electable(w, x, false))
 			sim_fail(w, h, "survives_any_election",
 					 "entry %d is acknowledged, and h%u could be elected without it"
 					 " (R15, R32)",
@@ -309,7 +321,7 @@ sim_check_ack(SimWorld *w, const SimHost *h, const SimCommit *c)
 		if (l->opened && !stood_still(h))
 			sim_fail(w, h, "deposed_is_silent", "acknowledged in term %llu after term %llu had opened",
 					 (unsigned long long) c->term, (unsigned long long) later);
-		if (sync && l->promoted >= 0 && !sim_wal_holds(&w->wal, l->promoted, c->record))
+		if (sync && l->promoted >= 0 && sim_wal_loses(&w->wal, l->promoted, c->record))
 			sim_fail(w, h, "leader_holds_acknowledged", "entry %d is not in the WAL that leads term %llu", c->record,
 					 (unsigned long long) later);
 	}

@@ -144,7 +144,7 @@ missing(const SimWorld *w, const SimHost *h, const SimHost *leader)
 		return "does not know the leader";
 	if (votes == ha_set_has(ha_config_no_vote(&leader->node.hard.config), h->id))
 		return votes ? "still votes" : "is no voter";
-	if (h->witness)
+	if (h->witness || sim_major_leaves(w, h, leader))
 		return NULL;
 	if (h->pg.state != SIM_PG_STANDBY)
 		return "is no standby";

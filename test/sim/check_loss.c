@@ -96,7 +96,7 @@ sim_check_loss_voted(SimWorld *w, const SimHost *h, const SimHost *candidate)
 	if (candidate == NULL || candidate->node.role == HA_ROLE_FOLLOWER || c->resigned[h->index].run != h->runs ||
 		h->node.now.boot_us >= c->resigned[h->index].until || w->wal.record[candidate->pg.tip].term > owed.term)
 		return;
-	if (!sim_wal_holds(&w->wal, candidate->pg.tip, owed.record))
+	if (sim_wal_loses(&w->wal, candidate->pg.tip, owed.record))
 		sim_fail(w, h, "waits_for_resigned_leader", "elects h%u, which lacks the acknowledged entry %d (R46)",
 				 candidate->index, owed.record);
 }
@@ -115,7 +115,7 @@ sim_check_loss_promoted(SimWorld *w, const SimHost *h, HaTerm term, int record)
 			sim_fail(w, h, "clean_stops_lose_nothing", "leads term %llu without the acknowledged entry %d (R55, R56)",
 					 (unsigned long long) term, r);
 	}
-	if (!w->check.forced && term > owed.term && !sim_wal_holds(&w->wal, record, owed.record))
+	if (!w->check.forced && term > owed.term && sim_wal_loses(&w->wal, record, owed.record))
 		sim_fail(w, h, "loss_is_bounded", "leads term %llu without entry %d, which is older than the bound (R45)",
 				 (unsigned long long) term, owed.record);
 }
@@ -128,6 +128,8 @@ sim_check_loss_bars(const SimWorld *w, const SimHost *voter, const SimHost *cand
 	HaPosition held = sim_wal_position(&w->wal, candidate->pg.tip);
 	const HaHistory *history = &voter->durable.config.history;
 
+	if (sim_is_of_earlier_generation(w, candidate))
+		return false;
 	if (wanted.lsn != 0 && held.wal_term > wanted.wal_term)
 		return held.wal_term < ha_history_last(history)->term && !ha_history_has_term(history, held.wal_term);
 	return ha_position_compare(held, wanted) < 0;

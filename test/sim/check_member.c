@@ -44,6 +44,7 @@ sim_check_begin(SimWorld *w, const HaConfig *first)
 	c->committed = first->version;
 	c->forced = false;
 	c->loss = (SimLossCheck){0};
+	c->major = (SimMajorCheck){0};
 	c->acked_at = 0;
 	c->led_at = SIM_NEVER;
 	for (int i = 0; i < SIM_HOSTS_MAX; i++)
@@ -89,6 +90,7 @@ sim_check_started(SimWorld *w, const SimHost *h)
 
 	if (w->plan.tainted)
 		return;
+	w->check.major.asked_until[h->index] = 0;
 	/* A write that reached the disk just before the end, and nobody else. */
 	sim_check_written(w, h);
 	if (hard->term < w->check.term_told[h->index] || hard->run <= w->check.run_told[h->index])
@@ -239,6 +241,8 @@ elected(SimWorld *w, const SimHost *h, const SimBefore *before)
 	}
 	removed_member_never_wins(w, h, before);
 	elected_by_majority(w, h);
+	if (sim_check_major_elected(w, h, before))
+		return;
 	elected_by_data_quorum(w, h, before);
 	if (before->leader != h->id)
 		sim_check_loss_voted(w, h, h);
@@ -283,6 +287,8 @@ sim_check_streamed(SimWorld *w, const SimHost *h, const SimHost *from)
 	const SimTerm *t = handing_over(w, from);
 	const SimHost *target = t != NULL ? sim_host_of(w, &from->durable.config, t->target) : NULL;
 
+	if (!h->out && w->wal.record[h->pg.tip].origin != w->wal.record[from->pg.tip].origin)
+		sim_fail(w, h, "generations_stay_apart", "is sent WAL of h%u, which is of another generation (R58)", from->index);
 	if (target != NULL && target != h && from->pg.slot[target->index].flush < w->wal.record[from->pg.tip].end)
 		sim_fail(w, h, "late_wal_costs_no_vote", "is sent WAL that the target of the switchover may lack (R23)");
 }
@@ -308,6 +314,8 @@ sim_check_step(SimWorld *w, SimHost *h, const HaEvent *event, const HaEffects *f
 		return;
 	learned(h, event, before);
 	sim_check_loss_step(w, h, event, fx);
+	if (w->setup.upgrades)
+		sim_check_major_step(w, h, event, fx);
 	if (event->kind == HA_EVENT_MESSAGE)
 		late_wal_costs_no_vote(w, h, event->message, fx);
 	if (node->hard.term < before->term || ha_version_compare(node->hard.config.version, before->version) < 0)
@@ -361,6 +369,8 @@ claims_truth(SimWorld *w, const SimHost *h, const HaMessage *m)
 	while (w->wal.record[tip].rogue)
 		tip = w->wal.record[tip].parent;
 	truth = sim_wal_position(&w->wal, tip);
+	if (sim_is_of_earlier_generation(w, h))
+		truth.wal_term = m->term; /* R59; goes_back_on_request judges the election. */
 	if (ha_position_compare(truth, m->position) != 0)
 		sim_fail(w, h, "claims_truth", "claims (%llu, %llu), holds (%llu, %llu) (R12, R14)",
 				 (unsigned long long) m->position.wal_term, (unsigned long long) m->position.lsn,

@@ -41,7 +41,7 @@ draw_weights(SimWorld *w)
 	{
 		plan->weight[i] = sim_chance(w, density) ? 1 + sim_below(w, 8) : 0;
 		if (i == SIM_FAULT_SNAPSHOT)
-			plan->weight[i] = sim_chance(w, 15) ? 8 : 0;
+			plan->weight[i] = sim_chance(w, 15) && !w->setup.upgrades ? 8 : 0;
 		if (i == SIM_FAULT_STATE_LOST && plan->weight[i] > 1)
 			plan->weight[i] = 1;
 		if ((w->setup.without >> i) & 1)
@@ -92,6 +92,12 @@ sim_fault_plan(SimWorld *w)
 	w->clients = (SimClients){.due = timeout * 3 / 2,
 							  .every = timeout / 8 + sim_between(w, 0, timeout),
 							  .astray = sim_chance(w, 500) ? 200 : 30};
+	if (w->setup.upgrades)
+	{
+		/* An upgrade, its copies and the way back take many election timeouts, and need a leader. */
+		plan->every *= 1 + sim_below(w, 4);
+		plan->calm_at += 25 * timeout;
+	}
 	if (w->setup.faults == SIM_FAULTS_ALL)
 		return;
 	draw_weather(w, false);
@@ -209,9 +215,8 @@ strike_network(SimWorld *w, SimFault fault)
 
 /* ---- Faults of processes ---- */
 
-/* The server ends; its ha worker may get to say a resignation. */
-static void
-end_server(SimWorld *w, SimHost *h, bool cleanly)
+void
+sim_fault_end_server(SimWorld *w, SimHost *h, bool cleanly)
 {
 	HaEvent event = {.kind = HA_EVENT_RESIGN,
 					 .reason = cleanly		? HA_RESIGN_STOPPING :
@@ -258,10 +263,10 @@ strike_process(SimWorld *w, SimFault fault)
 			sim_host_crash(w, h, down_time(w));
 			break;
 		case SIM_FAULT_POSTMASTER_KILLED:
-			end_server(w, h, false);
+			sim_fault_end_server(w, h, false);
 			break;
 		case SIM_FAULT_CLEAN_STOP:
-			end_server(w, h, true);
+			sim_fault_end_server(w, h, true);
 			break;
 		case SIM_FAULT_WORKER_KILLED:
 			stop_worker(w, h);
@@ -436,7 +441,7 @@ stop_a_member(SimWorld *w)
 
 	w->plan.due = w->now + 1 + timeouts(w, 0, sim_chance(w, 700) ? 5 : 60);
 	if (sim_worker_awake(w, h))
-		end_server(w, h, true);
+		sim_fault_end_server(w, h, true);
 }
 
 /* All links go at once. They return one by one within half an election timeout, as connections are made again. */

@@ -76,6 +76,8 @@ extern int sim_fault_by_name(const char *name);
 /* Draws the plan of a schedule. */
 extern void sim_fault_plan(struct SimWorld *w);
 extern void sim_fault_strike(struct SimWorld *w);
+/* The server ends; its ha worker may get to say a resignation. */
+extern void sim_fault_end_server(struct SimWorld *w, struct SimHost *h, bool cleanly);
 /* All faults end: links whole, disks quick, everything runs or will soon. */
 extern void sim_fault_calm(struct SimWorld *w);
 

@@ -108,7 +108,7 @@ sim_host_power(SimWorld *w, SimHost *h)
 		return;
 	if (h->witness)
 		sim_worker_start(w, h);
-	else if (h->pg.state == SIM_PG_DOWN)
+	else if (h->pg.state == SIM_PG_DOWN && !sim_major_keeps_stopped(w, h))
 		sim_pg_start(w, h);
 }
 

@@ -28,6 +28,12 @@ ask(SimWorld *w, SimHost *leader, HaRequest request)
 	return request.number;
 }
 
+void
+sim_operator_request(SimWorld *w, SimHost *h, HaRequest request)
+{
+	(void) ask(w, h, request);
+}
+
 /* ---- Wishes ---- */
 
 static HaId
@@ -300,8 +306,11 @@ void
 sim_operator_turn(SimWorld *w)
 {
 	SimOperator *o = &w->operator;
-	SimHost *leader = sim_leader(w);
+	SimHost *leader;
 
+	if (w->setup.upgrades)
+		sim_major_turn(w);
+	leader = sim_leader(w);
 	o->due = w->now + (SimUs) w->plan.election_timeout_ms * SIM_MS / 4;
 	if (w->setup.no_vote > 0 && w->calm_from == SIM_NEVER && sim_chance(w, 300))
 		sim_operator_ask(w); /* votes change only on request */

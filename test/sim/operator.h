@@ -34,6 +34,8 @@ typedef struct SimOperator
 } SimOperator;
 
 extern void sim_operator_begin(struct SimWorld *w);
+/* This function gives the request to the host's ha worker, if that is awake. */
+extern void sim_operator_request(struct SimWorld *w, struct SimHost *h, HaRequest request);
 /* A random wish, as one of the faults. */
 extern void sim_operator_ask(struct SimWorld *w);
 /* Goes on with joining whoever is out. */

@@ -155,7 +155,7 @@ recover(SimWorld *w, SimHost *h)
 	bool long_recovery = w->calm_from == SIM_NEVER && sim_chance(w, 50);
 
 	pg->state = SIM_PG_STARTING;
-	pg->flush_known = false;
+	pg->flush_known = pg->shut_down = pg->changes_major = false;
 	pg->waiting = false;
 	pg->replayed = sim_wal_back(&w->wal, pg->tip, (int) sim_below(w, 4));
 	pg->settle_at = SIM_NEVER;
@@ -419,6 +419,7 @@ dying(SimWorld *w, SimHost *h)
 	{
 		sim_pg_write(w, h);
 		sim_pg_flushed(w, h);
+		pg->shut_down = true;
 	}
 	sim_timer_set(h, SIM_TIMER_PG, w->now + sim_between(w, SIM_MS, 60 * SIM_MS));
 }

@@ -82,6 +82,8 @@ typedef struct SimPg
 	bool waiting;	   /* STARTING: all local WAL is replayed, more is needed to be whole */
 	bool half_done;	   /* a rewind or clone was interrupted: it must be done again */
 	bool stopping;	   /* a clean stop: the shutdown checkpoint is still to come */
+	bool shut_down;	   /* Its WAL ends with the shutdown checkpoint of a primary. */
+	bool changes_major; /* The operator has asked for this clone, which may be of another generation. */
 	SimUs down_for;	   /* after DYING: how long until the service manager starts it */
 	SimStream stream;
 	SimSlot slot[SIM_HOSTS_MAX];

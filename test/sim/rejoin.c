@@ -6,6 +6,7 @@
  *	  shares with the leader is given up.
  *	- It compares the histories itself with those of the very source that it copies from, and clones when they collide,
  *or when pg_rewind finds nothing to do.
+ *	- It copies from another generation only for `upgrade --major`, and then from a leader that has had a checkpoint.
  *	- When the copy is done, and before PostgreSQL starts, the state file's history becomes the source's.
  *	- As long as nothing was touched, and nobody to copy from is found, it gives up after a while and starts the server
  *	  as it is: it may have to lead. Once something was touched it goes on until it succeeds.
@@ -59,6 +60,9 @@ fit(SimWorld *w, const SimHost *h, const SimHost *source)
 
 	if (source == h || source->out || !source->powered || !sim_pg_alive(source) || source->witness ||
 		source->pg.state == SIM_PG_STARTING || w->now < source->halted_until || !sim_net_linked(&w->net, h, source))
+		return false;
+	if (h->pg.changes_major ? source->durable.config.checkpoint_term != source->pg.entry || source->pg.entry == 0 :
+							  sim_generation(w, source) != sim_generation(w, h))
 		return false;
 	entry = ha_history_at(&source->durable.history, w->wal.record[source->pg.tip].end);
 	return entry != NULL && entry->term >= h->pg.rejoin_term && source->pg.entry != SIM_ROGUE_TERM;

@@ -15,22 +15,27 @@
 #define ENOUGH_TO_TELL 500
 
 const SimTopology sim_topologies[] = {
-	{"3", 3, 0, 0, false, SIM_FAULTS_ALL},
-	{"2w", 2, 1, 0, false, SIM_FAULTS_ALL},
-	{"5", 5, 0, 0, false, SIM_FAULTS_ALL},
-	{"4w", 4, 1, 0, false, SIM_FAULTS_ALL},
-	{"1+1", 2, 0, 1, false, SIM_FAULTS_ALL},
-	{"2w+2", 4, 1, 2, false, SIM_FAULTS_ALL},
-	{"2e", 2, 1, 0, true, SIM_FAULTS_ALL},
-	{"3e", 3, 1, 0, true, SIM_FAULTS_ALL},
-	{"4e", 4, 1, 0, true, SIM_FAULTS_ALL},
-	{"2w-stops", 2, 1, 0, false, SIM_FAULTS_CLEAN_STOPS},
-	{"2e-stops", 2, 1, 0, true, SIM_FAULTS_CLEAN_STOPS},
-	{"3-stops", 3, 0, 0, false, SIM_FAULTS_CLEAN_STOPS},
-	{"4w-stops", 4, 1, 0, false, SIM_FAULTS_CLEAN_STOPS},
-	{"2w-outages", 2, 1, 0, false, SIM_FAULTS_OUTAGES},
-	{"5-outages", 5, 0, 0, false, SIM_FAULTS_OUTAGES},
-	{"7", 7, 0, 0, false, SIM_FAULTS_ALL},
+	{"3", 3, 0, 0, false, SIM_FAULTS_ALL, false},
+	{"2w", 2, 1, 0, false, SIM_FAULTS_ALL, false},
+	{"5", 5, 0, 0, false, SIM_FAULTS_ALL, false},
+	{"4w", 4, 1, 0, false, SIM_FAULTS_ALL, false},
+	{"1+1", 2, 0, 1, false, SIM_FAULTS_ALL, false},
+	{"2w+2", 4, 1, 2, false, SIM_FAULTS_ALL, false},
+	{"2e", 2, 1, 0, true, SIM_FAULTS_ALL, false},
+	{"3e", 3, 1, 0, true, SIM_FAULTS_ALL, false},
+	{"4e", 4, 1, 0, true, SIM_FAULTS_ALL, false},
+	{"2w-stops", 2, 1, 0, false, SIM_FAULTS_CLEAN_STOPS, false},
+	{"2e-stops", 2, 1, 0, true, SIM_FAULTS_CLEAN_STOPS, false},
+	{"3-stops", 3, 0, 0, false, SIM_FAULTS_CLEAN_STOPS, false},
+	{"4w-stops", 4, 1, 0, false, SIM_FAULTS_CLEAN_STOPS, false},
+	{"2w-outages", 2, 1, 0, false, SIM_FAULTS_OUTAGES, false},
+	{"5-outages", 5, 0, 0, false, SIM_FAULTS_OUTAGES, false},
+	{"3-major", 3, 0, 0, false, SIM_FAULTS_ALL, true},
+	{"2w-major", 2, 1, 0, false, SIM_FAULTS_ALL, true},
+	{"4w-major", 4, 1, 0, false, SIM_FAULTS_ALL, true},
+	{"2e-major", 2, 1, 0, true, SIM_FAULTS_ALL, true},
+	{"1+1-major", 2, 0, 1, false, SIM_FAULTS_ALL, true},
+	{"7", 7, 0, 0, false, SIM_FAULTS_ALL, false},
 };
 const uint32_t sim_topology_count = sizeof(sim_topologies) / sizeof(sim_topologies[0]);
 
@@ -53,6 +58,7 @@ sim_run_one(SimWorld *w, const SimTopology *topology, bool sync, uint64_t seed, 
 					  .no_vote = topology->no_vote,
 					  .etcd = topology->etcd,
 					  .faults = topology->faults,
+					  .upgrades = topology->upgrades,
 					  .sync = sync,
 					  .trace = trace,
 					  .without = sim_run_without};
@@ -83,6 +89,9 @@ print_counts(const SimCounts *c, uint64_t schedules, double seconds, uint64_t st
 		   (unsigned long long) (c->clones * 1000 / schedules), (unsigned long long) (c->faults * 1000 / schedules),
 		   (unsigned long long) (c->tainted * 1000 / schedules), (unsigned long long) (c->forced * 1000 / schedules),
 		   (unsigned long long) (c->steps * 1000 / schedules));
+	if (c->upgrades > 0)
+		printf("  %llu major upgrades, %llu ways back\n", (unsigned long long) (c->upgrades * 1000 / schedules),
+			   (unsigned long long) (c->returns * 1000 / schedules));
 	printf("  stories %016llx\n", (unsigned long long) stories);
 }
 
@@ -91,6 +100,8 @@ tested_something(const SimCounts *c, const SimTopology *topology, bool sync, uin
 {
 	if (schedules < ENOUGH_TO_TELL)
 		return true;
+	if (topology->upgrades && (c->upgrades < schedules / 4 || c->returns < schedules / 50))
+		return false;
 	if (topology->faults != SIM_FAULTS_ALL)
 		return c->faults > schedules && c->acked > schedules;
 	return c->elections > schedules && c->opened > schedules && c->acked > schedules && c->transfers > 0 &&

@@ -14,6 +14,7 @@ typedef struct SimTopology
 	uint32_t no_vote; /* as in SimSetup */
 	bool etcd;		  /* its witness is an arbiter */
 	SimFaults faults;
+	bool upgrades;
 } SimTopology;
 
 extern const SimTopology sim_topologies[];

@@ -33,6 +33,7 @@ typedef struct SimSetup
 	uint32_t no_vote; /* data nodes that begin without a vote; if there are any, the operator changes votes */
 	bool etcd;		  /* the witness is an arbiter */
 	SimFaults faults;
+	bool upgrades; /* The operator makes major upgrades, and goes back. */
 	bool sync;
 	bool trace;
 	uint64_t without; /* faults that must not happen: bits of SimFault */
@@ -56,6 +57,8 @@ typedef struct SimCounts
 	uint64_t faults;
 	uint64_t forced;  /* survivors made leaders by the operator */
 	uint64_t tainted; /* schedules with a restored snapshot */
+	uint64_t upgrades;
+	uint64_t returns; /* These elections have gone to the previous generation. */
 } SimCounts;
 
 #endif

@@ -25,6 +25,7 @@ sim_wal_append(SimWal *wal, int parent, HaTerm term, HaTli tli, HaLsn bytes, boo
 	assert(wal->count < SIM_RECORDS_MAX);
 	*r = (SimRecord){.parent = parent,
 					 .depth = before->depth + 1,
+					 .origin = before->origin,
 					 .term = term,
 					 .tli = tli,
 					 .tli_start = tli == before->tli ? before->tli_start : before->end,
@@ -32,6 +33,17 @@ sim_wal_append(SimWal *wal, int parent, HaTerm term, HaTli tli, HaLsn bytes, boo
 					 .end = before->end + bytes,
 					 .rogue = rogue};
 	return wal->count++;
+}
+
+/* No history file tells where the new timeline begins. */
+int
+sim_wal_begin_generation(SimWal *wal, int parent, HaTerm term, HaTli tli)
+{
+	int first = sim_wal_append(wal, parent, term, tli, 1000, false);
+
+	wal->record[first].origin = first;
+	wal->record[first].tli_start = 0;
+	return first;
 }
 
 /* The ancestor of `tip` at this depth. */
@@ -47,6 +59,12 @@ bool
 sim_wal_holds(const SimWal *wal, int outer, int inner)
 {
 	return at_depth(wal, outer, wal->record[inner].depth) == inner;
+}
+
+bool
+sim_wal_loses(const SimWal *wal, int tip, int record)
+{
+	return !sim_wal_holds(wal, tip, record) && sim_wal_holds(wal, tip, wal->record[record].origin);
 }
 
 int
@@ -65,7 +83,7 @@ sim_wal_fork(const SimWal *wal, int a, int b)
 int
 sim_wal_back(const SimWal *wal, int tip, int steps)
 {
-	while (steps-- > 0 && wal->record[tip].parent >= 0)
+	while (steps-- > 0 && wal->record[tip].origin != tip)
 		tip = wal->record[tip].parent;
 	return tip;
 }

@@ -17,6 +17,7 @@ typedef struct SimRecord
 {
 	int parent; /* -1: the first record */
 	int depth;
+	int origin;	 /* This is the first record of its generation; 0 = no major upgrade came before. */
 	HaTerm term; /* of the leader that wrote it; what a promotion by hand wrote has none and is rogue */
 	HaTli tli;
 	HaLsn tli_start; /* where that timeline began */
@@ -42,13 +43,19 @@ extern bool sim_wal_room(const SimWal *wal);
 /* Adds a record of `bytes` after `parent`; returns its number. */
 extern int sim_wal_append(SimWal *wal, int parent, HaTerm term, HaTli tli, HaLsn bytes, bool rogue);
 
+/* This function adds the first record that pg_upgrade writes, after the last one of the old WAL. */
+extern int sim_wal_begin_generation(SimWal *wal, int parent, HaTerm term, HaTli tli);
+
+/* This is true if `tip`'s WAL lacks the record, unless it has gone back from the record's generation (R59). */
+extern bool sim_wal_loses(const SimWal *wal, int tip, int record);
+
 /* True when the WAL that ends with `inner` is a prefix of the one that ends with `outer` (or the same). */
 extern bool sim_wal_holds(const SimWal *wal, int outer, int inner);
 
 /* The last record that both have. */
 extern int sim_wal_fork(const SimWal *wal, int a, int b);
 
-/* The record of `tip`'s WAL that is `steps` before its end; the first one when there are fewer. */
+/* The record of `tip`'s WAL that is `steps` before its end; the first one of its generation if there are fewer. */
 extern int sim_wal_back(const SimWal *wal, int tip, int steps);
 
 /* The record of `tip`'s WAL that holds the byte before lsn, -1 when lsn lies beyond its end. */

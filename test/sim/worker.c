@@ -93,6 +93,7 @@ act(SimWorld *w, SimHost *h, const HaEffects *fx)
 	{
 		sim_check_promotion_asked(w, h);
 		sim_pg_promote(w, h, false);
+		sim_major_ambush(w, h);
 	}
 	if (fx->acts & HA_ACT_CHECKPOINT)
 		sim_pg_checkpoint(w, h);
@@ -213,8 +214,8 @@ static bool
 facts_equal(const HaPg *a, const HaPg *b)
 {
 	return fact_bits(a) == fact_bits(b) && a->flush_lsn == b->flush_lsn && a->replay_lsn == b->replay_lsn &&
-		a->tli == b->tli && a->tli_start == b->tli_start && a->target_tli == b->target_tli && a->blocks == b->blocks &&
-		a->commit_lsn == b->commit_lsn;
+		a->tli == b->tli && a->tli_start == b->tli_start && a->target_tli == b->target_tli &&
+		a->blocks == (b->blocks & ~(uint32_t) HA_BLOCK_OTHER_GENERATION) && a->commit_lsn == b->commit_lsn;
 }
 
 /* A real worker reads the facts in every turn; here only when that can matter. On promotions by hand see README.md. */

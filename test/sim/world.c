@@ -283,6 +283,7 @@ sim_world_run(SimWorld *w, const SimSetup *setup, uint64_t seed)
 	sim_net_begin(w);
 	sim_hosts_begin(w);
 	sim_operator_begin(w);
+	sim_major_begin(w);
 	while (next(w) && w->check.failed == NULL)
 		;
 	if (w->check.failed == NULL)

@@ -17,6 +17,7 @@
 #include "test/sim/client.h"
 #include "test/sim/disk.h"
 #include "test/sim/fault.h"
+#include "test/sim/major.h"
 #include "test/sim/net.h"
 #include "test/sim/operator.h"
 #include "test/sim/pg.h"
@@ -111,6 +112,7 @@ typedef struct SimWorld
 	SimPlan plan;
 	SimClients clients;
 	SimOperator operator;
+	SimMajor major;
 	SimCheck check;
 	SimCounts counts;
 	bool trace;
