@@ -163,7 +163,8 @@ extern HaTli sim_generation(const struct SimWorld *w, const struct SimHost *h);
 /* These two compare that with the configuration on the host's disk. */
 extern bool sim_is_of_other_generation(const struct SimWorld *w, const struct SimHost *h);
 extern bool sim_is_of_earlier_generation(const struct SimWorld *w, const struct SimHost *h);
-extern void sim_check_major_step(struct SimWorld *w, const struct SimHost *h, const HaEvent *event, const HaEffects *fx);
+extern void
+sim_check_major_step(struct SimWorld *w, const struct SimHost *h, const HaEvent *event, const HaEffects *fx);
 /* This function returns true if the election has gone to an earlier generation. */
 extern bool sim_check_major_elected(struct SimWorld *w, const struct SimHost *h, const SimBefore *before);
 

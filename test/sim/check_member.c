@@ -288,7 +288,8 @@ sim_check_streamed(SimWorld *w, const SimHost *h, const SimHost *from)
 	const SimHost *target = t != NULL ? sim_host_of(w, &from->durable.config, t->target) : NULL;
 
 	if (!h->out && w->wal.record[h->pg.tip].origin != w->wal.record[from->pg.tip].origin)
-		sim_fail(w, h, "generations_stay_apart", "is sent WAL of h%u, which is of another generation (R58)", from->index);
+		sim_fail(w, h, "generations_stay_apart", "is sent WAL of h%u, which is of another generation (R58)",
+				 from->index);
 	if (target != NULL && target != h && from->pg.slot[target->index].flush < w->wal.record[from->pg.tip].end)
 		sim_fail(w, h, "late_wal_costs_no_vote", "is sent WAL that the target of the switchover may lack (R23)");
 }
