@@ -38,10 +38,18 @@ read_archiver(const HaLocal *local, Archiver *archiver, HaFault *fault)
 	char mode[HA_PGDATA_VALUE_SIZE];
 
 	*archiver = (Archiver){.command = ""};
-	return ha_pgdata_setting(local->programs, local->config, "archive_mode", mode, fault) &&
-		(strcmp(mode, "off") == 0 ||
-		 (ha_pgdata_setting(local->programs, local->config, "archive_command", archiver->command, fault) &&
-		  ha_pgdata_setting(local->programs, local->config, "archive_library", archiver->library, fault)));
+	if (!ha_pgdata_setting(local->programs, local->config, "archive_mode", mode, fault))
+		return false;
+	if (strcmp(mode, "off") == 0)
+		return true;
+	if (!ha_pgdata_setting(local->programs, local->config, "archive_library", archiver->library, fault))
+		return false;
+	if (strcmp(archiver->library, "pg_haops") != 0)
+		return ha_pgdata_setting(local->programs, local->config, "archive_command", archiver->command, fault);
+
+	/* This library only runs a command, which it takes from its own setting. */
+	archiver->library[0] = '\0';
+	return ha_local_setting_if_known(local, "pg_haops.archive_command", archiver->command, fault);
 }
 
 static bool

@@ -160,7 +160,12 @@ move_in_file(const Move *move, const char *path, HaFault *fault)
 								 "change the file, then run pgbackrest stanza-upgrade on the leader",
 				 "cannot set pgBackRest's pg1-path to \"%s\" in \"%s\": %s", move->to, path, strerror(errno));
 	else if (differs && !move->dry_run)
-		move->teller.tell(move->teller.self, ha_path("set pg1-path to \"%s\" in \"%s\"", move->to, path).text);
+		move->teller.tell(
+			move->teller.self,
+			ha_path(
+				"set pg1-path to \"%s\" in \"%s\"; if another machine runs pgbackrest backup, change the path there too",
+				move->to, path)
+				.text);
 	free(text);
 	free(moved);
 	return ok;
