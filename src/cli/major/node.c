@@ -13,8 +13,13 @@
 #include "cli/launch.h"
 #include "cli/service/server.h"
 #include "cli/setup/running.h"
+#include "common/clock.h"
 #include "common/files.h"
+#include "common/process.h"
 #include "consensus/pure/generation.h"
+
+#define EXIT_US (10 * HA_SECOND_US)
+#define EXIT_TURN_US (5 * HA_US_PER_MS)
 
 /* Until the layout is switched, the data directory and the old programs need not be of one version. */
 static bool
@@ -83,11 +88,20 @@ bool
 ha_major_stop(const HaMajor *major, HaFault *fault)
 {
 	static HaRunning running;
+	HaUs until_us;
 
 	ha_running_look(&running, &major->local, NULL);
 	if (running.port == 0 && ha_server_is_managed())
 		(void) ha_server_stop(&(HaFault){0}); /* After a reboot, its unit keeps trying the old programs. */
-	return ha_running_stop(&running, fault);
+	if (!ha_running_stop(&running, fault))
+		return false;
+
+	/* pg_ctl returns when postmaster.pid is gone, which is a moment before the process has ended. */
+	until_us = ha_clock_now().mono_us + EXIT_US;
+	while (ha_pgdata_in_use(major->local.data, &(pid_t){0}) && ha_clock_now().mono_us < until_us &&
+		   ha_process_pause(EXIT_TURN_US))
+		continue;
+	return true;
 }
 
 bool
