@@ -5,7 +5,7 @@ use Carp;
 use File::Path qw(remove_tree);
 use Getopt::Long;
 use HaMajor;
-use HaPooler;
+use HaPoolerLoad;
 use JSON::PP ();
 use List::Util qw(max sum);
 use Time::HiRes qw(time);
@@ -70,11 +70,8 @@ sub measure_cluster
 {
 	my ($scale) = @_;
 	my $cluster = HaMajor->new(nodes => 3, sync => 1);
-	my $pooler = HaPooler->new(dir => $cluster->dir . '/pooler', port => HaOps::free_port(),
-		server => $cluster->place('n1', 'port'));
+	my ($pooler) = HaPoolerLoad::prepare($cluster, {});
 
-	$cluster->sql('n1', 'CREATE EXTENSION pg_haops');
-	$cluster->let_pooler_in($pooler);
 	fill($cluster, $scale);
 	$cluster->until_replayed('n1', qw(n2 n3));
 	$cluster->until_ready('n1');

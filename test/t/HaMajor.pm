@@ -75,16 +75,6 @@ sub go_back
 	return $self->command($name, qw(upgrade --go-back --yes-i-accept-loss), $ENV{PG_HAOPS_CLUSTER_NAME} // 'story');
 }
 
-# HaPooler's server connections have no password.
-sub let_pooler_in
-{
-	my ($self, $pooler) = @_;
-
-	$self->run_ok('pg_haops', qw(config hba add), 'host all postgres 127.0.0.1/32 trust', '--data', $self->data('n1'));
-	$self->run_ok('pg_haops', qw(config set), 'pg_haops.poolers=' . $pooler->entry, '--data', $self->data('n1'));
-	return;
-}
-
 sub running_major
 {
 	my ($self, $name) = @_;

@@ -21,9 +21,8 @@
 #include "member/stamps.h"
 #include "member/watermark.h"
 #include "pgtools/member_query.h"
-//#include "pooler/hold.h"
+#include "pooler/hold.h"
 
-#define HOLD(x) true
 #define POLL_US (20 * HA_US_PER_MS)
 
 /* ---- Before any write stops ---- */
@@ -95,7 +94,7 @@ check(HaMajor *major, HaFault *fault)
 	major->reach->local = *local;
 	if (!check_members(major, fault) || !ha_layout_check(local, major->programs.text, fault) ||
 		!ha_check_cluster(major->reach, leader, major->programs.text, fault) ||
-		!HOLD(ha_hold_check(&major->reach->contact.key, leader, ha_command_teller(), fault)))
+		!ha_hold_check(&major->reach->contact.key, leader, ha_command_teller(), fault))
 		return false;
 	if (successors(leader) != 0 || major->finishes)
 		return true;
@@ -306,7 +305,7 @@ ha_major_upgrade_leader(HaMajor *major, HaFault *fault)
 {
 	HaReach *reach = major->reach;
 	const HaLocal *local = &major->local;
-	// HaHold hold = {0};
+	HaHold hold = {0};
 	HaFault other = {.text = ""};
 	HaTli tli_max;
 	bool converted;
@@ -323,12 +322,12 @@ ha_major_upgrade_leader(HaMajor *major, HaFault *fault)
 		return false;
 	checkpoint(major);
 	converted = pause_failover(major, fault) &&
-		HOLD(ha_hold_begin(&hold, &reach->contact.key, &major->leader, major->wait_us, fault)) &&
+		ha_hold_begin(&hold, &reach->contact.key, &major->leader, major->wait_us, fault) &&
 		convert(major, tli_max, fault);
 	opened = converted && (open_for_writes(major, fault) || add_way_on(fault));
 	if (!converted && !ha_major_undo_leader(major, &other))
 		ha_command_warn(&other);
-	if (!HOLD(ha_hold_end(&hold, &other)))
+	if (!ha_hold_end(&hold, &other))
 		ha_command_warn(&other);
 	return opened && finish(major, fault);
 }

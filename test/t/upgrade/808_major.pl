@@ -1,38 +1,50 @@
-# A cluster goes from PostgreSQL 16 to 18 under load, and then fails over, takes a backup and proves it.
+# A cluster goes from PostgreSQL 16 to 18 behind PgBouncer, and then fails over, takes a backup and proves it.
 # Needs the servers of PostgreSQL 16 18
 use strict;
 use warnings;
+use HaBackup;
 use HaMajor;
+use HaPoolerLoad;
 use HaWriter;
 use Test::More;
 
 $HaOps::DEADLINE *= 3;
 local @HaOps::CACHED = ();
-my $cluster = HaMajor->new(nodes => 3, sync => 1);
-$cluster->sql('n1', 'CREATE EXTENSION pg_haops');
+my $cluster = HaMajor->new(nodes => 2, witnesses => 1, sync => 1);
+my ($pooler) = HaPoolerLoad::prepare($cluster, { options => 'query_wait_timeout = 0' });
+my $backup = HaBackup->new($cluster);
+my $kept = q{SELECT current_setting('cluster_name'), current_setting('work_mem'),
+	(SELECT threshold FROM haops.alert_rule WHERE name = 'drill_old'), (SELECT count(*) FROM haops.silences),
+	(SELECT count(*) FROM pg_hba_file_rules), (SELECT string_agg(member, ',' ORDER BY member) FROM haops.cluster)};
+
+$cluster->run_ok(qw(pg_haops config set work_mem=7MB --data), $cluster->data('n1'));
+$cluster->sql('n1', q{UPDATE haops.alert_rule SET threshold = 77 WHERE name = 'drill_old';
+	SELECT haops.silence('1 day', 'the upgrade')});
+$backup->start('--programs', HaMajor::programs(16), '--drill-every', 'never');
+$backup->until_good(1);
+my $before = $cluster->sql('n1', $kept);
+my $key = HaBackup::read_file($cluster->key);
 my $writer = HaWriter->new($cluster);
+my $load = HaPoolerLoad->start($cluster, $pooler);
 
 like($cluster->upgrade('n2', 18), qr/^1 .*on the leader first/s, 'a standby is refused before the leader');
-like($cluster->upgrade('n1', 18, '--dry-run'), qr/^0 no problems found/, 'the dry run passes');
-is($writer->lap->{refused}, 0, 'and no write has failed so far');
+like($cluster->upgrade_ok('n1', 18), qr/no failover, and commits are not synchronous/,
+	'the leader is upgraded, and says what is lacking');
+is($cluster->running_major('n1') . ' ' . $cluster->running_major('n2'), '18 16', 'the standby is untouched');
+like($cluster->upgrade('n2', 18), qr/^1 .*no way back/s, 'and stays so');
+$cluster->upgrade_ok('n2', 18, '--finish');
+is($cluster->running_major('n2'), 18, 'until the user finishes the upgrade');
+is($load->finish, '', 'no client of the pooler has seen an error');
 
-my $said = $cluster->upgrade('n1', 18);
-note $said;
-like($said, qr/^0 .*no failover, and commits are not synchronous/s, 'the leader is upgraded, and says what is lacking');
-is($cluster->running_major('n1'), 18, 'it runs the new version');
-note explain $writer->lap;
-note $cluster->command('n1', 'status');
-note $cluster->command('n2', 'doctor');
-note $said = $cluster->upgrade('n2', 18);
-like($said, qr/^0 .*your way back/s, 'a standby is copied');
-like($cluster->upgrade('n3', 18), qr/^1 .*no way back/s, 'the last one stays');
-note $said = $cluster->upgrade('n3', 18, '--finish');
-like($said, qr/^0/, 'until the user finishes the upgrade');
 $cluster->until_ready('n1');
-$cluster->until_synchronous(qw(n2 n3));
+$cluster->until_synchronous('n2');
 $cluster->power_off('n1');
-isnt($cluster->until_writable, 'n1', 'a copy takes over');
+is($cluster->until_writable, 'n2', 'the copy takes over');
 is($writer->lost, 0, 'no acknowledged row is lost');
-note $cluster->command('n2', 'events');
+is($cluster->sql('n2', $kept), $before, 'name, settings, rules, silences, login rules and members are kept');
+is(HaBackup::read_file($cluster->state_file('n2', 'key')), $key, 'and so is the key');
+
+$cluster->until_true(sub { $backup->catalog->{major_version} == 18 && $backup->good }, 'the new version has a backup');
+is($backup->drill->{verdict}, 'passed', 'which passes a drill');
 
 done_testing();
