@@ -45,6 +45,6 @@ is($cluster->sql('n2', $kept), $before, 'name, settings, rules, silences, login 
 is(HaBackup::read_file($cluster->state_file('n2', 'key')), $key, 'and so is the key');
 
 $cluster->until_true(sub { $backup->catalog->{major_version} == 18 && $backup->good }, 'the new version has a backup');
-is($backup->drill->{verdict}, 'passed', 'which passes a drill');
+is($backup->drill('--programs', HaMajor::programs(18))->{verdict}, 'passed', 'which passes a drill');
 
 done_testing();
