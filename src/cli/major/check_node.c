@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/major_upgrade.h"
 #include "cli/major/check_parts.h"
 #include "common/files.h"
 #include "pgtools/durable.h"
@@ -11,6 +12,7 @@
 
 #define SHELL_CHARACTERS "\"$`\\\n" /* pg_upgrade passes paths to a shell in double quotes. */
 
+#define OUR_DATABASE_SQL "SELECT datname FROM pg_database WHERE datname = current_setting('pg_haops.database')"
 #define PREPARED_SQL "SELECT count(*), min(database::text) FROM pg_prepared_xacts HAVING count(*) > 0"
 
 static bool
@@ -87,6 +89,25 @@ check_prepared_transactions(const HaSocketLogin *login, HaFault *fault)
 	return ok;
 }
 
+static bool
+check_archiving(const HaNodeCheck *check, HaFault *fault)
+{
+	HaPath future_data = ha_path("%s", check->local->data);
+	HaArchiveUpgrade upgrade = {check->local, check->programs, future_data.text};
+	char database[HA_DATABASE_NAME_SIZE];
+	HaPgTarget leader;
+
+	if (check->login != NULL)
+	{
+		if (!ha_pgconn_value(ha_work_socket_target(check->login, NULL), HA_SQL(OUR_DATABASE_SQL), database,
+							 sizeof(database), fault))
+			return false;
+		leader = ha_work_socket_target(check->login, database[0] != '\0' ? database : NULL);
+		upgrade.leader = &leader;
+	}
+	return ha_major_upgrade_check_archiving(&upgrade, ha_command_teller(), fault);
+}
+
 bool
 ha_check_node(const HaLocal *local, const char *programs, bool is_leader, HaFault *fault)
 {
@@ -107,5 +128,5 @@ ha_check_node(const HaLocal *local, const char *programs, bool is_leader, HaFaul
 	check.has_databases = is_leader ||
 		(check.major > local->major &&
 		 ha_pgconn_value(ha_work_member_target(local, NULL), HA_SQL("SELECT 1"), NULL, 0, &(HaFault){0}));
-	return ha_check_space(&check, fault) && ha_check_by_trial(&check, fault);
+	return ha_check_space(&check, fault) && ha_check_by_trial(&check, fault) && check_archiving(&check, fault);
 }
