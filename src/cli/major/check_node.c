@@ -13,7 +13,7 @@
 #define SHELL_CHARACTERS "\"$`\\\n" /* pg_upgrade passes paths to a shell in double quotes. */
 
 #define OUR_DATABASE_SQL "SELECT datname FROM pg_database WHERE datname = current_setting('pg_haops.database')"
-#define PREPARED_SQL "SELECT count(*), min(database::text) FROM pg_prepared_xacts HAVING count(*) > 0"
+#define PREPARED_SQL "SET client_encoding = 'SQL_ASCII'; SELECT database FROM pg_prepared_xacts LIMIT 1"
 
 static bool
 check_programs(HaNodeCheck *check, bool is_leader, HaFault *fault)
@@ -82,8 +82,8 @@ check_prepared_transactions(const HaSocketLogin *login, HaFault *fault)
 		(PQntuples(result) == 0 ||
 		 ha_fault(fault,
 				  "commit or roll back the transactions in pg_prepared_xacts, and keep new ones from being prepared",
-				  "pg_upgrade cannot keep prepared transactions, and there are %s, beginning in database \"%s\"",
-				  ha_pgconn_text(result, 0, 0), ha_pgconn_text(result, 0, 1)));
+				  "pg_upgrade cannot keep prepared transactions, and database \"%s\" has one",
+				  ha_pgconn_text(result, 0, 0)));
 
 	PQclear(result);
 	return ok;

@@ -30,12 +30,12 @@
 	" WHERE datname = current_database()))) c (list), unnest(list) line, split_part(line, '=', 1) name" \
 	" WHERE strpos(name, '.') = 0"
 
-/* In single-user mode, a semicolon before an empty line ends a statement. */
+/* These statements are one transaction, so after any error there is no file with a result. */
 static const char trial_sql[] =
-	"CREATE TEMP TABLE need (kind text, name text, place text);\n\n"
-	"COPY need FROM '" NEEDS_FILE "';\n\n"
+	"CREATE TEMP TABLE need (kind text, name text, place text); "
+	"COPY need FROM '" NEEDS_FILE "'; "
 	"CREATE FUNCTION pg_temp.load_error(library text) RETURNS text LANGUAGE plpgsql AS $$ BEGIN"
-	" EXECUTE format('LOAD %L', library); RETURN NULL; EXCEPTION WHEN OTHERS THEN RETURN SQLERRM; END $$;\n\n"
+	" EXECUTE format('LOAD %L', library); RETURN NULL; EXCEPTION WHEN OTHERS THEN RETURN SQLERRM; END $$; "
 	"CREATE TEMP TABLE problem AS"
 	" SELECT 0 AS rank, 'version' AS kind, coalesce(max(default_version), '') AS name, '' AS place, '' AS detail"
 	" FROM pg_available_extensions WHERE name = 'pg_haops'"
@@ -47,7 +47,7 @@ static const char trial_sql[] =
 	" UNION ALL SELECT 3, *, '' FROM need WHERE kind = 'setting' AND current_setting(name, true) IS NULL"
 	" UNION ALL SELECT 4, 'rule', coalesce(line_number::text, ''),"
 	" coalesce(to_jsonb(r) ->> 'file_name', current_setting('hba_file')), coalesce(error, 'invalid line')"
-	" FROM pg_hba_file_rules r WHERE type IS NULL;\n\n"
+	" FROM pg_hba_file_rules r WHERE type IS NULL; "
 	"DO $$ BEGIN EXECUTE format('COPY (SELECT kind, name, place, detail FROM problem ORDER BY rank, name, place"
 	" LIMIT 1) TO %L', current_setting('data_directory') || '/" PROBLEM_FILE "'); END $$;\n\n";
 
@@ -133,25 +133,50 @@ create_directory(const HaNodeCheck *check, HaFault *fault)
 		ha_work_configure(check->local, HA_WORK_TRIAL, check->major, lines, fault);
 }
 
+/* The output also has prompts and a banner, which are of no interest. */
+static void
+keep_message(void *self, const char *line)
+{
+	static const char *const levels[] = {"LOG:  ", "ERROR:  ", "FATAL:  "};
+	HaText *messages = self;
+
+	for (size_t i = 0; i < sizeof(levels) / sizeof(levels[0]); i++)
+	{
+		const char *message = strstr(line, levels[i]);
+
+		if (message == NULL)
+			continue;
+		message += strlen(levels[i]);
+		ha_text_add(messages, messages->length > 0 ? "; " : "");
+		ha_text_add_foreign(messages, message, strlen(message));
+		return;
+	}
+}
+
 static bool
 run_trial(const HaNodeCheck *check, HaFault *fault)
 {
 	HaPath program = ha_path("%s/postgres", check->programs);
 	HaPath directory = ha_work_path(check->local, HA_WORK_TRIAL);
 	/* clang-format off */
-	const char *const argv[] = {program.text, "--single", "-j", "-F", "-D", directory.text, "-cexit_on_error=on",
-		"-clog_line_prefix=", "-clog_checkpoints=off", "-clog_min_error_statement=panic", "-csearch_path=pg_catalog",
-		"-clog_error_verbosity=terse", "template1", NULL};
+	const char *const argv[] = {program.text, "--single", "-j", "-F", "-D", directory.text, "-clog_line_prefix=",
+		"-clog_checkpoints=off", "-clog_min_error_statement=panic", "-csearch_path=pg_catalog",
+		"-cmax_worker_processes=100", "template1", NULL};
 	/* clang-format on */
-	const HaProcessJob job = {argv, .errors_apart = true, .input = trial_sql, .limit_us = HA_WORK_STEP_LIMIT_US};
+	char why[800];
+	HaText messages = ha_text(why, sizeof(why));
+	const HaProcessJob job = {argv, .input = trial_sql, .limit_us = HA_WORK_STEP_LIMIT_US, .line = keep_message,
+							  .self = &messages};
+	HaProcessEnd end;
 
-	if (ha_work_run(&job, fault))
+	if (ha_process_run(&job, &end) && ha_work_has(check->local, HA_WORK_TRIAL "/" PROBLEM_FILE))
 		return true;
-	snprintf(fault->hint, sizeof(fault->hint),
-			 "install pg_haops " HA_VERSION " and each library of shared_preload_libraries for PostgreSQL %d, and "
-			 "remove the settings that it does not have",
-			 check->major);
-	return ha_fault_prefix(fault, "PostgreSQL %d would not start with this node's configuration: ", check->major);
+	if (messages.length == 0)
+		ha_process_end_text(&end, why, sizeof(why));
+	return ha_fault(fault,
+					"install pg_haops and each library of shared_preload_libraries for the new version, and remove "
+					"the settings that it does not have",
+					"PostgreSQL %d would not start with this node's configuration: %s", check->major, why);
 }
 
 static bool

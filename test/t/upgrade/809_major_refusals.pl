@@ -64,7 +64,8 @@ subtest 'the databases' => sub
 	in_shop(q{DROP EXTENSION adminpack;
 		CREATE FUNCTION f(text) RETURNS void LANGUAGE c AS '$libdir/adminpack', 'pg_file_sync'});
 	refused('cannot load library "\$libdir/adminpack", which database "商店" uses', 'a missing library');
-	in_shop(q{DROP FUNCTION f; BEGIN; CREATE TABLE p (); PREPARE TRANSACTION 'p'});
+	in_shop('DROP FUNCTION f');
+	in_shop(q{BEGIN; CREATE TABLE p (); PREPARE TRANSACTION 'p'});
 	refused('prepared transactions', 'a prepared transaction');
 	in_shop(q{ROLLBACK PREPARED 'p'});
 	in_shop('CREATE TABLE r (名 regproc)');

@@ -92,7 +92,7 @@ subtest 'from 17, with logical slots' => sub
 
 	$cluster->sql('n1', 'CREATE DATABASE "商店"');
 	in_shop($cluster, $_)
-	  for 'CREATE TABLE t (n int); CREATE VIEW v AS SELECT op_bytes FROM pg_stat_io',
+	  for 'CREATE EXTENSION pg_haops; CREATE TABLE t (n int); CREATE VIEW v AS SELECT op_bytes FROM pg_stat_io',
 	  q{SELECT pg_create_logical_replication_slot('current', 'test_decoding', false, true)},
 	  q{SELECT pg_create_logical_replication_slot('lagging', 'test_decoding')}, 'INSERT INTO t VALUES (1)';
 
