@@ -89,11 +89,11 @@ check_prepared_transactions(const HaSocketLogin *login, HaFault *fault)
 	return ok;
 }
 
+/* A data directory that pgBackRest names is never renamed (layout.h), so the present path is also the new one. */
 static bool
 check_archiving(const HaNodeCheck *check, HaFault *fault)
 {
-	HaPath future_data = ha_path("%s", check->local->data);
-	HaArchiveUpgrade upgrade = {check->local, check->programs, future_data.text};
+	HaArchiveUpgrade upgrade = {check->local, check->programs, check->local->data};
 	char database[HA_DATABASE_NAME_SIZE];
 	HaPgTarget leader;
 

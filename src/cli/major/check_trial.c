@@ -19,12 +19,14 @@
 #define PROBLEM_FILE "haops_problem"
 #define PROBLEM_BYTES_MAX 65536
 
-/* Each row is something that a database needs: an extension, a library or a setting. */
+/* Each row is something that a database needs: an extension, a library, a column option or a setting. */
 #define NEEDS_SQL \
 	"SET client_encoding = 'SQL_ASCII';" \
 	" SELECT 'extension', extname::text FROM pg_extension" \
 	" UNION SELECT 'library', probin FROM pg_proc WHERE prolang = 13 AND probin IS NOT NULL AND oid >= 16384" \
 	" UNION SELECT 'library', plugin FROM pg_replication_slots WHERE database = current_database()" \
+	" UNION SELECT 'option', min(line) FROM pg_attribute, unnest(attoptions) line WHERE attrelid >= 16384" \
+	" GROUP BY split_part(line, '=', 1)" \
 	" UNION SELECT 'setting', name FROM (SELECT proconfig FROM pg_proc UNION ALL SELECT setconfig" \
 	" FROM pg_db_role_setting WHERE setdatabase IN (0, (SELECT oid FROM pg_database" \
 	" WHERE datname = current_database()))) c (list), unnest(list) line, split_part(line, '=', 1) name" \
@@ -34,16 +36,20 @@
 static const char trial_sql[] =
 	"CREATE TEMP TABLE need (kind text, name text, place text); "
 	"COPY need FROM '" NEEDS_FILE "'; "
-	"CREATE FUNCTION pg_temp.load_error(library text) RETURNS text LANGUAGE plpgsql AS $$ BEGIN"
-	" EXECUTE format('LOAD %L', library); RETURN NULL; EXCEPTION WHEN OTHERS THEN RETURN SQLERRM; END $$; "
+	"CREATE TEMP TABLE sample (c int); "
+	"CREATE FUNCTION pg_temp.error_of(statement text) RETURNS text LANGUAGE plpgsql AS $$ BEGIN"
+	" EXECUTE statement; RETURN NULL; EXCEPTION WHEN OTHERS THEN RETURN SQLERRM; END $$; "
 	"CREATE TEMP TABLE problem AS"
 	" SELECT 0 AS rank, 'version' AS kind, coalesce(max(default_version), '') AS name, '' AS place, '' AS detail"
 	" FROM pg_available_extensions WHERE name = 'pg_haops'"
 	" HAVING max(default_version) IS DISTINCT FROM '" HA_VERSION "'"
 	" UNION ALL SELECT 1, *, '' FROM need"
 	" WHERE kind = 'extension' AND name NOT IN (SELECT name FROM pg_available_extensions)"
-	" UNION ALL SELECT 2, n.*, detail FROM (SELECT kind, name, min(place) FROM need WHERE kind = 'library'"
-	" GROUP BY 1, 2) n, pg_temp.load_error(name) detail WHERE detail IS NOT NULL"
+	" UNION ALL SELECT 2, n.*, detail FROM (SELECT kind, name, min(place) FROM need"
+	" WHERE kind IN ('library', 'option') GROUP BY 1, 2) n,"
+	" pg_temp.error_of(CASE kind WHEN 'library' THEN format('LOAD %L', name) ELSE"
+	" format('ALTER TABLE sample ALTER c SET (%I = %L)', split_part(name, '=', 1), split_part(name, '=', 2)) END)"
+	" detail WHERE detail IS NOT NULL"
 	" UNION ALL SELECT 3, *, '' FROM need WHERE kind = 'setting' AND current_setting(name, true) IS NULL"
 	" UNION ALL SELECT 4, 'rule', coalesce(line_number::text, ''),"
 	" coalesce(to_jsonb(r) ->> 'file_name', current_setting('hba_file')), coalesce(error, 'invalid line')"
@@ -195,6 +201,10 @@ refuse(const HaNodeCheck *check, const char *kind, const char *name, const char 
 		return ha_fault(fault, "install it for the new version on every node, or drop what uses it",
 						"PostgreSQL %d cannot load library \"%s\", which database \"%s\" uses: %s", check->major, name,
 						place, detail);
+	if (strcmp(kind, "option") == 0)
+		return ha_fault(fault, "use a build of the new version that has this option, or reset it with ALTER TABLE",
+						"PostgreSQL %d refuses the column option %s of database \"%s\": %s", check->major, name, place,
+						detail);
 	if (strcmp(kind, "setting") == 0)
 		return ha_fault(fault, "reset it with ALTER DATABASE, ALTER ROLE or ALTER FUNCTION",
 						"PostgreSQL %d does not have the setting \"%s\", which is set in database \"%s\"", check->major,
