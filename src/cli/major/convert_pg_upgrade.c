@@ -19,7 +19,7 @@ typedef struct Report
 {
 	char bytes[600];
 	HaText text;   /* This holds the lines since the last step that succeeded. */
-	HaPath detail; /* This is the last file that the output has named. */
+	HaPath detail; /* This is the first file that the output has named. */
 } Report;
 
 static bool
@@ -50,11 +50,14 @@ read_line(void *self, const char *line)
 	Report *report = self;
 	const char *file = strstr(line, OUTPUT_FOLDER "/");
 
+	/* After the first failure, parallel jobs only report that they were ended. */
+	if (report->detail.text[0] != '\0')
+		return;
 	if (ends_with(line, " ok") || strspn(line, "-") == strlen(line))
 		report->text = ha_text(report->bytes, sizeof(report->bytes));
 	else if (file != NULL)
 		report->detail = ha_path("%.*s", (int) strcspn(file, "\" "), file);
-	else if (strcmp(line, "Failure, exiting") != 0 && strcmp(line, "the probable cause of the failure.") != 0)
+	else if (strcmp(line, "Failure, exiting") != 0 && strcmp(line, "*failure*") != 0)
 		add_words(&report->text, line, strlen(line));
 }
 
@@ -109,8 +112,8 @@ fail(const HaLocal *local, const char *what, const Report *report, const HaProce
 		return ha_fault(fault, NULL, "%s failed: %s", what, report->bytes);
 	kept = ha_path("%s/%s", logs.text, report->detail.text);
 	add_detail(&detail, kept.text);
-	return ha_fault(fault, ha_path("see \"%s\"", kept.text).text, "%s failed: %s %s", what, report->bytes,
-					detail_bytes);
+	return ha_fault(fault, ha_path("see \"%s\"", kept.text).text, "%s failed: %s%s %s", what, report->bytes,
+					ends_with(report->bytes, ":") ? "" : ":", detail_bytes);
 }
 
 bool
