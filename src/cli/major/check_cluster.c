@@ -14,7 +14,7 @@
 #define PHYSICAL_SLOTS_SQL \
 	NAMES("slot_name") \
 	" FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT temporary" \
-	" AND NOT starts_with(slot_name, 'pg_haops_') AND slot_name <> '" HA_LOGIN_BACKUP "'"
+	" AND slot_name !~ '^pg_haops(_|$)' AND slot_name <> '" HA_LOGIN_BACKUP "'"
 #define SUBSCRIPTIONS_SQL "SET client_encoding = 'SQL_ASCII'; " NAMES("subname") " FROM pg_subscription"
 
 /* ---- The other nodes ---- */

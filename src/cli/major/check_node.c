@@ -10,6 +10,7 @@
 #include "pgtools/durable.h"
 #include "rejoin/aside.h"
 
+#define DEFAULT_SEGMENT_BYTES (16 * 1024 * 1024)
 #define SHELL_CHARACTERS "\"$`\\\n" /* pg_upgrade passes paths to a shell in double quotes. */
 
 #define OUR_DATABASE_SQL "SELECT datname FROM pg_database WHERE datname = current_setting('pg_haops.database')"
@@ -113,6 +114,7 @@ ha_check_node(const HaLocal *local, const char *programs, bool is_leader, HaFaul
 {
 	HaNodeCheck check = {local, programs};
 	HaSocketLogin login;
+	HaControl control;
 
 	if (!check_programs(&check, is_leader, fault) || !ha_aside_possible(local->data, fault))
 		return false;
@@ -123,6 +125,11 @@ ha_check_node(const HaLocal *local, const char *programs, bool is_leader, HaFaul
 			return false;
 		check.login = &login;
 	}
+
+	/* The data of a standby that is copied again may be damaged. */
+	check.segment_bytes = ha_pgdata_control(local->programs, local->data, &control, &(HaFault){0}) ?
+		control.segment_bytes :
+		DEFAULT_SEGMENT_BYTES;
 
 	/* A standby that goes back gets the leader's databases, and a stopped one cannot be asked for its own. */
 	check.has_databases = is_leader ||

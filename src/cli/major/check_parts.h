@@ -12,6 +12,7 @@ typedef struct HaNodeCheck
 	const HaLocal *local;
 	const char *programs;
 	int major;					/* This is the version of `programs`. */
+	uint32_t segment_bytes;		/* This is the size of a WAL segment. */
 	const HaSocketLogin *login; /* On the leader, this is the superuser's login. On a standby it is NULL. */
 	bool has_databases;			/* The server runs, and its databases are those that the new version gets. */
 } HaNodeCheck;

@@ -94,12 +94,8 @@ bool
 ha_check_space(const HaNodeCheck *check, HaFault *fault)
 {
 	const HaLocal *local = check->local;
-	HaControl control = {0};
-	uint64_t wal_bytes;
+	uint64_t wal_bytes = (uint64_t) SPARE_SEGMENTS * check->segment_bytes;
 
-	/* The data of a standby that is copied again may be damaged. */
-	(void) ha_pgdata_control(local->programs, local->data, &control, &(HaFault){0});
-	wal_bytes = (uint64_t) SPARE_SEGMENTS * control.segment_bytes;
 	system_count = 0;
 	if (!reserve(local->data, EMPTY_CLUSTER_BYTES + wal_bytes, fault) ||
 		!reserve(ha_path("%s/pg_wal", local->data).text, wal_bytes, fault) ||

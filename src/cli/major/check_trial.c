@@ -127,8 +127,10 @@ create_directory(const HaNodeCheck *check, HaFault *fault)
 {
 	HaPath program = ha_path("%s/initdb", check->programs);
 	HaPath directory = ha_work_path(check->local, HA_WORK_TRIAL);
+	HaPath segment_size = ha_path("--wal-segsize=%u", check->segment_bytes >> 20);
 	const char *const argv[] = {program.text, "-D",			directory.text,			"--auth=reject",
-								"--no-sync",  "--locale=C", "--encoding=SQL_ASCII", NULL};
+								"--no-sync",  "--locale=C", "--encoding=SQL_ASCII", segment_size.text,
+								NULL};
 	char hba_file[HA_PGDATA_VALUE_SIZE];
 	char lines[2 * HA_PGDATA_VALUE_SIZE + 16] = "";
 

@@ -42,7 +42,7 @@ has_users_slots(const HaLocal *local)
 		return false;
 	for (const struct dirent *entry; !found && (entry = readdir(slots)) != NULL;)
 		found = entry->d_name[0] != '.' && strncmp(entry->d_name, "pg_haops_", strlen("pg_haops_")) != 0 &&
-			strcmp(entry->d_name, HA_LOGIN_BACKUP) != 0;
+			strcmp(entry->d_name, "pg_haops") != 0 && strcmp(entry->d_name, HA_LOGIN_BACKUP) != 0;
 	closedir(slots);
 	return found;
 }

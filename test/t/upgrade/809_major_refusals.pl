@@ -37,7 +37,12 @@ sub with_line
 	return;
 }
 
-sub in_shop { my ($sql) = @_; return $cluster->run_ok(qw(psql -Xq -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-d', '商店', '-c', $sql) }
+sub in_shop
+{
+	my ($sql) = @_;
+
+	return $cluster->run_ok(qw(psql -Xq -d 商店 -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c', $sql);
+}
 
 subtest 'the programs' => sub
 {

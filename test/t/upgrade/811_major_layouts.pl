@@ -20,7 +20,8 @@ package Unusual
 
 		$self->run_ok(HaMajor::programs($HaMajor::OLD) . '/initdb', '-D', $self->data('n1'), '-U', $ENV{PGUSER},
 			qw(--no-sync --auth=trust --wal-segsize=4 --allow-group-access --encoding=UTF8 --locale=C.utf8),
-			qw(--locale-provider=icu --icu-locale=de-DE --waldir), $self->dir . '/wal')
+			'--waldir', $self->dir . '/wal',
+			$HaMajor::OLD == 16 ? '--lc-collate=C' : qw(--data-checksums --locale-provider=icu --icu-locale=de-DE))
 		  if grep { $_ eq '--initdb' } @command;
 		return $self->SUPER::run(grep { $_ ne '--initdb' } @command);
 	}
@@ -30,8 +31,8 @@ sub in_shop
 {
 	my ($cluster, $sql) = @_;
 
-	return $cluster->run_ok(qw(psql -XAtq -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-d', '商店', '-c', $sql)
-	  =~ s/\n\z//r;
+	return $cluster->run_ok(qw(psql -XAtq -d 商店 -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c', $sql) =~
+	  s/\n\z//r;
 }
 
 sub touch { my ($path) = @_; open(my $file, '>', $path) or die "$path: $!"; return close $file }
@@ -54,7 +55,7 @@ subtest 'from 16' => sub
 	in_shop($cluster, $_)
 	  for 'CREATE TABLE t TABLESPACE space AS SELECT generate_series(1, 1000) n; CREATE UNLOGGED TABLE u AS TABLE t',
 	  q{CREATE PUBLICATION p FOR TABLE t; CREATE EXTENSION pg_buffercache},
-	  q{CREATE SUBSCRIPTION 订阅 CONNECTION 'host=/nowhere' PUBLICATION p WITH (connect = false)},
+	  q{CREATE SUBSCRIPTION 订阅 CONNECTION 'host=/nowhere' PUBLICATION p WITH (connect = false, slot_name = s)},
 	  q{SELECT pg_create_logical_replication_slot('feed', 'pgoutput')};
 	my $unarchived = $cluster->sql('n1', 'SELECT pg_walfile_name(pg_switch_wal())');
 	my $facts = $cluster->sql('n1', $FACTS);
@@ -64,7 +65,7 @@ subtest 'from 16' => sub
 	like($said, qr/^0 /, 'the upgrade succeeds');
 	note $said;
 	like($said, $_, "it says $_")
-	  for qr/physical slots cannot be kept: "outside"/, qr/logical slots cannot be kept: "feed"/,
+	  for qr/physical slots cannot be kept: "outside"$/m, qr/logical slots cannot be kept: "feed"/,
 	  qr/subscriptions will be disabled.*"订阅"/, qr/"商店".*UPDATE for: pg_buffercache/, qr/had not archived/;
 	is($cluster->running_major('n1'), 18, 'the new version runs');
 	is($cluster->sql('n1', $FACTS), $facts, "it has the old one's properties: $facts");
@@ -88,21 +89,24 @@ subtest 'from 17, with logical slots' => sub
 	local $HaMajor::OLD = 17;
 	my $cluster = Unusual->new(nodes => 1, options => 'wal_level = logical');
 	my $changes = q{SELECT count(*) FROM pg_logical_slot_get_changes('current', NULL, NULL) WHERE data ~ 'INSERT'};
-	my $slots = q{SELECT string_agg(slot_name || ':' || two_phase, ' ' ORDER BY 1) FROM pg_replication_slots};
+	my $slots = q{SELECT string_agg(slot_name || ':' || two_phase, ' ' ORDER BY slot_name) FROM pg_replication_slots
+		WHERE slot_type = 'logical'};
 
-	$cluster->sql('n1', 'CREATE DATABASE "商店"');
+	$cluster->sql('n1', $_) for 'CREATE DATABASE "商店"', 'CREATE EXTENSION pg_haops';
 	in_shop($cluster, $_)
-	  for 'CREATE EXTENSION pg_haops; CREATE TABLE t (n int); CREATE VIEW v AS SELECT op_bytes FROM pg_stat_io',
+	  for 'CREATE TABLE t (n int); CREATE VIEW v AS SELECT op_bytes FROM pg_stat_io',
 	  q{SELECT pg_create_logical_replication_slot('current', 'test_decoding', false, true)},
 	  q{SELECT pg_create_logical_replication_slot('lagging', 'test_decoding')}, 'INSERT INTO t VALUES (1)';
 
 	like($cluster->upgrade('n1', 18, '--finish'), qr/^1 .*op_bytes/s, 'pg_restore fails');
 	$cluster->until_writable;
 	is(in_shop($cluster, $slots), 'current:true lagging:false', 'the old version has both slots again');
+	my $facts = $cluster->sql('n1', $FACTS);
 	in_shop($cluster, 'DROP VIEW v');
 	is(in_shop($cluster, $changes), 1, 'one consumer catches up');
 
 	like($cluster->upgrade('n1', 18, '--finish'), qr/^0 .*slot "lagging" is not kept/s, 'the other slot is named');
+	is($cluster->sql('n1', $FACTS), $facts, "the new version has the old one's properties: $facts");
 	is(in_shop($cluster, $slots), 'current:true', 'the first one is kept');
 	in_shop($cluster, 'INSERT INTO t VALUES (2), (3)');
 	is(in_shop($cluster, $changes), 2, 'and sends exactly the new changes');
