@@ -40,8 +40,8 @@ sub fill
 {
 	my ($cluster, $scale) = @_;
 
-	return $cluster->run_ok("$new/pgbench", '-iq', '-s', $scale, '-h', $cluster->dir, '-p', $cluster->node('n1')->{port},
-		'postgres');
+	return $cluster->run_ok("$new/pgbench", '-iq', '-s', $scale, '-h', $cluster->dir,
+		'-p', $cluster->node('n1')->{port}, 'postgres');
 }
 
 sub begin_load

@@ -41,7 +41,8 @@ subtest 'from a running leader' => sub {
 	is($cluster->sql($other, 'TABLE t'), 'before', 'and the other follows it, with the old data');
 	like($cluster->go_back($_), qr/^1 .*does not have an earlier version/s, "$_ cannot go back again") for $other, 'n1';
 
-	$cluster->until_true(sub { ($cluster->sql_or_error('n1', 'SELECT pg_is_in_recovery()') // '') eq 't' }, 'n1 is back');
+	$cluster->until_true(sub { ($cluster->sql_or_error('n1', 'SELECT pg_is_in_recovery()') // '') eq 't' },
+		'n1 is back');
 	is($cluster->sql('n1', 'TABLE t'), "before\nafter", 'the lost rows can be read on the upgraded node');
 	$cluster->upgrade_ok($_, 16) for qw(n1 n2);
 	$cluster->until_ready($leader);

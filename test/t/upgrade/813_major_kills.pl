@@ -44,7 +44,8 @@ kill_when('n1', 'during its checks', sub { -e $cluster->state_file('n1', 'major_
 kill_when('n1', 'at the pause', sub { -e $cluster->state_file('n1', 'resume') });
 kill_when('n1', 'after the stop', sub { !has('n1', 'postmaster.pid') });
 kill_when('n1', 'as the old files are moved', sub { !has('n1', 'global') });
-kill_when('n1', 'during pg_upgrade', sub { -e $cluster->state_file('n1', 'major_upgrade/new/postmaster.pid') && !has('n1', 'global') });
+kill_when('n1', 'during pg_upgrade',
+	sub { -e $cluster->state_file('n1', 'major_upgrade/new/postmaster.pid') && !has('n1', 'global') });
 kill_when('n1', 'after pg_upgrade', sub { step_is('n1', 'converted') });
 kill_when('n1', 'during the swap', sub { $cluster->major_of('n1') == 18 });
 kill_when('n1', 'before the start', sub { step_is('n1', 'switched') });
