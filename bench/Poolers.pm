@@ -82,7 +82,7 @@ sub finish_load
 
 			next if $second + $microsecond / 1e6 < $since;
 			$errors++ if $took_us !~ /^\d+$/;
-			$slowest_us = max($slowest_us, $took_us - ($lag_us // 0)) if $took_us =~ /^\d+$/;
+			$slowest_us = max($slowest_us, $took_us - ($lag_us || 0)) if $took_us =~ /^\d+$/;
 		}
 		unlink($log);
 	}

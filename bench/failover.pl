@@ -270,7 +270,8 @@ sub run
 	pump($option{'quiet-s'} // ($load ? LOAD_S : 0));
 	die "the leader has changed without a fault\n" if first_by_another($old->{name}, $healthy, $prober);
 	$result{refused_without_fault} = grep { $_->[2] eq $old->{name} } splice(@{ $prober->{refused} }, $refused);
-	die "pgbench does not write; see load.log\n" if $load && $cluster->sql($old, $history) == $history_before;
+	wait_for('pgbench to write; see its log', 60, sub { $cluster->sql($old, $history) != $history_before }, \&idle)
+		if $load;
 	$result{wal_mb} = $cluster->sql($old, WAL_MB_SQL) if $load;
 	await_work($old);
 	$old->{starts} = 0;

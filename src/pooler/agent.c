@@ -23,7 +23,7 @@
 #define AGENT_FILE "pooler_agent"
 
 #define REST_MS 1000
-#define WATCH_MS 100 /* This holds without a leader, or without a server that announces changes. */
+#define WATCH_MS 100 /* This holds during a pause, without a leader, or without a server that announces changes. */
 #define SWITCHOVER_MS 3
 #define SWITCHOVER_LIMIT_US (15 * HA_SECOND_US)
 #define TARGET_FIRST_US (1000 * HA_US_PER_MS)
@@ -37,6 +37,7 @@ static struct
 	HaAgentWish wish;
 	unsigned answered; /* This is the number of the last wish that was served. */
 	bool has_news;
+	HaUs events_due_us; /* Without a server, the events are read again at this time. */
 	bool quits;
 	HaWatch watch;
 	HaPause pause;
@@ -102,16 +103,24 @@ await_last_pause(void)
 	}
 }
 
+/* The result has a bit for each position in the list. Such a pooler must not hold the others up. */
+static uint32_t
+failed_poolers(void)
+{
+	uint32_t failed = 0;
+
+	for (int i = 0; i < agent.pause.count; i++)
+		failed |= (uint32_t) agent.pause.part[i].failed << i;
+	return failed;
+}
+
 /* This function returns true when a leader accepts writes: another one, or this one after it has given up. */
 static bool
 await_outcome(HaAgentWish wish, HaTerm term)
 {
 	HaWatch *watch = &agent.watch;
 	HaUs began_us = ha_clock_now().mono_us;
-	HaSet skipped = 0;
 
-	for (int i = 0; i < agent.pause.count; i++)
-		skipped |= agent.pause.part[i].failed ? (HaSet) 1 << i : 0;
 	while (ha_clock_now().mono_us < agent.pause.began_us + SWITCHOVER_LIMIT_US)
 	{
 		listen_to_server(SWITCHOVER_MS);
@@ -120,7 +129,7 @@ await_outcome(HaAgentWish wish, HaTerm term)
 		if (!ha_watch_leader(watch))
 			continue;
 		if (watch->status.term > term)
-			ha_steer_point(&agent.steering, &agent.list, watch, skipped);
+			ha_steer_point(&agent.steering, &agent.list, watch, failed_poolers());
 		if (ha_watch_is_writable(watch) && (watch->status.term > term || agent.wish.number != wish.number))
 			return true;
 	}
@@ -153,11 +162,13 @@ serve_switchover(void)
 	}
 	else if (agent.wish.number == wish.number)
 	{
+		ha_steer_expect_switchover(&agent.steering, &agent.list, failed_poolers() == 0);
 		ha_pause_begin(&agent.pause, HA_EV_POOLERS_PAUSING, SWITCHOVER_LIMIT_US);
 		answer_server(true);
 		(void) ha_pause_end(&agent.pause, await_outcome(wish, term));
 	}
 	ha_pause_close(&agent.pause);
+	agent.has_news = true;
 }
 
 /* ---- At other times ---- */
@@ -171,8 +182,9 @@ look_after_poolers(void)
 	bool has_leader;
 	HaRescueRole role;
 
-	if (agent.has_news)
+	if (agent.has_news && agent.socket >= 0)
 		watch->informant = agent.self;
+	agent.has_news |= agent.socket < 0 && ha_clock_now().mono_us >= agent.events_due_us;
 	has_leader = ha_watch_leader(watch);
 	role = !has_leader												  ? HA_RESCUE_NO_LEADER :
 		watch->status.id == agent.self && ha_watch_is_writable(watch) ? HA_RESCUE_LEADER :
@@ -181,11 +193,16 @@ look_after_poolers(void)
 		ha_steer_point(&agent.steering, &agent.list, watch, 0);
 	if (agent.has_news && watch->heard_us != heard_us && ha_watch_events(watch))
 	{
+		const HaEventRecord *open = ha_rescue_open_pause(watch);
+
+		agent.events_due_us = ha_clock_now().mono_us + REST_MS * HA_US_PER_MS;
+		ha_steer_expect_switchover(&agent.steering, &agent.list, open != NULL && open->code == HA_EV_POOLERS_PAUSING);
 		if (role == HA_RESCUE_LEADER)
 			ha_steer_reconnect(&agent.steering, &agent.list, watch);
 		agent.has_news = ha_rescue_serve(&agent.rescue, &agent.list, watch, role) || role == HA_RESCUE_NO_LEADER;
 	}
-	ha_steer_report(&agent.steering, &agent.list, watch);
+	if (!agent.steering.expects_switchover)
+		ha_steer_report(&agent.steering, &agent.list, watch);
 	return has_leader;
 }
 
@@ -241,7 +258,7 @@ ha_agent_run(int socket, const char *state_directory, const char *key_file, cons
 			agent.watch.key = key;
 		if (agent.wish.number != 0 && agent.wish.number != agent.answered)
 			serve_switchover();
-		wait_ms = look_after_poolers() && agent.socket >= 0 ? REST_MS : WATCH_MS;
+		wait_ms = look_after_poolers() && agent.socket >= 0 && !agent.steering.expects_switchover ? REST_MS : WATCH_MS;
 		ha_watch_end_reports(&agent.watch);
 	}
 }

@@ -10,7 +10,7 @@
 #include "pooler/ini.h"
 
 /* A pooler that takes longer for a login or an ordinary command counts as dead. */
-#define HA_CONSOLE_LIMIT_US (1000 * HA_US_PER_MS)
+#define HA_CONSOLE_LIMIT_US (2000 * HA_US_PER_MS)
 
 typedef struct HaConsole
 {

@@ -56,11 +56,38 @@ ha_steer_point(HaSteering *steering, const HaPoolerList *list, const HaWatch *wa
 		if (list->pooler[i].via.port != 0 || (skipped >> i & 1) != 0 || ha_clock_now().mono_us < steered->next_look_us)
 			continue;
 		ha_console_prepare(&console, &list->pooler[i]);
+		console.session = steered->session;
 		done = !console.is_local || point(steered, &console, watch);
-		ha_console_close(&console);
-		steered->fault = done ? (HaFault){0} : console.fault;
+		if (!steering->expects_switchover)
+			ha_console_close(&console);
+		steered->session = console.session;
+
+		/* One failure is tried again at once and not reported: the session may have been stale. */
+		steered->failures = done ? 0 : steered->failures + 1;
+		steered->fault = steered->failures > 1 ? console.fault : (HaFault){0};
 		steered->reported &= !done;
-		steered->next_look_us = ha_clock_now().mono_us + (done ? LOOK_US : RETRY_US);
+		steered->next_look_us = ha_clock_now().mono_us + (done ? LOOK_US : steered->failures > 1 ? RETRY_US : 0);
+	}
+}
+
+void
+ha_steer_expect_switchover(HaSteering *steering, const HaPoolerList *list, bool expected)
+{
+	if (steering->expects_switchover == expected)
+		return;
+	steering->expects_switchover = expected;
+	for (int i = 0; i < list->count; i++)
+	{
+		HaSteeredPooler *steered = &steering->pooler[i];
+		HaConsole console;
+
+		ha_pgconn_close(steered->session);
+		steered->session = NULL;
+		if (!expected || steered->verified.port == 0)
+			continue;
+		ha_console_prepare(&console, &list->pooler[i]);
+		(void) ha_console_connect(&console);
+		steered->session = console.session;
 	}
 }
 

@@ -14,9 +14,11 @@ typedef struct HaSteeredPooler
 	HaEndpoint written;	 /* The file was last pointed here. */
 	HaEndpoint verified; /* The pooler was last seen to use this address. */
 	HaUs next_look_us;
-	HaFault fault; /* This is empty while all is well. */
-	bool reported; /* The fault has its event. */
-	HaId announce; /* The pooler now points at this member, which has no event yet. */
+	PGconn *session; /* This is open only during a pause. */
+	int failures;	 /* So many tries in a row have failed. */
+	HaFault fault;	 /* This is empty while all is well. */
+	bool reported;	 /* The fault has its event. */
+	HaId announce;	 /* The pooler now points at this member, which has no event yet. */
 } HaSteeredPooler;
 
 /* All zero is the state at the start. */
@@ -24,6 +26,7 @@ typedef struct HaSteering
 {
 	HaTerm pointed_term;
 	HaTerm reconnected_term;
+	bool expects_switchover;
 	HaSteeredPooler pooler[HA_POOLERS_MAX];
 } HaSteering;
 
@@ -33,7 +36,13 @@ typedef struct HaSteering
  */
 extern void ha_steer_point(HaSteering *steering, const HaPoolerList *list, const HaWatch *watch, uint32_t skipped);
 
-/* This function writes the events of the last one. It is separate because clients may be waiting meanwhile. */
+/*
+ * This function logs in ahead when a pause begins, so that clients do not wait for the login too. Sessions are not kept
+ * at other times, because PgBouncer can be told to wait for all of them before it stops.
+ */
+extern void ha_steer_expect_switchover(HaSteering *steering, const HaPoolerList *list, bool expected);
+
+/* This function writes the events of ha_steer_point(). It is separate because clients may be waiting meanwhile. */
 extern void ha_steer_report(HaSteering *steering, const HaPoolerList *list, HaWatch *watch);
 
 /*

@@ -10,6 +10,10 @@ use IO::Socket::INET;
 use POSIX ();
 use Time::HiRes ();
 
+# This is the password "secret". With plain text, PgBouncer would stand still at each login while it derives this.
+my $VERIFIER = 'SCRAM-SHA-256$4096:cGdfaGFvcHMtcG9vbGVyIQ==$'
+  . 'TiB4iWHsP10YU/lDxFUZJPmrEq4B831605LfoArGwB0=:aHMEqzQTd4zqCkkFDKB6+ozEdpca7mG7h4zrDE1GSlg=';
+
 my @alive;
 END { my $status = $?; $_->stop for @alive; $? = $status }
 
@@ -39,7 +43,7 @@ sub new
 
 	mkdir($self->{dir}) or croak "$self->{dir}: $!";
 	chown((getpwnam($self->{user}))[ 2, 3 ], $self->{dir}) if $> == 0;
-	$self->write_file('users', qq{"admin" "secret"\n"postgres" ""\n});
+	$self->write_file('users', qq{"admin" "$VERIFIER"\n"postgres" ""\n});
 	$self->write_file('hba', "host pgbouncer admin 127.0.0.0/8 scram-sha-256\nhost all postgres 127.0.0.0/8 trust\n");
 	$self->set_password('secret');
 	$self->write_file('leader.ini', join('', map { "$_ = host=$host port=$port\n" } @{ $self->{databases} }));

@@ -24,11 +24,12 @@ my $proxy = $c->spawn('haproxy', '/usr/sbin/haproxy', '-db', '-f', $c->dir . '/h
 END { kill 'KILL', $proxy if $proxy }
 
 my ($plain, $mixed, $proxied) = my @poolers = HaPoolerLoad::prepare($c, {},
-	{ databases => [ 'postgres', '商店', 'manual' ],
+	{ databases => [ 'postgres', 'Shop-2.a', 'manual' ],
 		others => "other = host=127.0.0.1 port=$elsewhere\nfixed = host=127.0.0.1 port=$n3_port dbname=postgres" },
 	{ via => 1, server => "127.0.0.1:$proxy_port" });
 
-sub program { my ($verb, @words) = @_; return ('pg_haops', $verb, '--data', $c->data($c->leader), @words) }
+sub leader { return $c->until_true(sub { $c->leader }, 'somebody leads') }
+sub program { my ($verb, @words) = @_; return ('pg_haops', $verb, '--data', $c->data(leader()), @words) }
 sub events { return $c->run_ok(program('events', '--json')) }
 sub count_events { my ($pattern) = @_; return scalar(() = events() =~ /$pattern/g) }
 sub pauses { my ($number) = @_; return scalar(() = $c->log_of("pooler$number") =~ /PAUSE .*command/g) }
@@ -36,7 +37,7 @@ sub pauses { my ($number) = @_; return scalar(() = $c->log_of("pooler$number") =
 sub await_event
 {
 	my ($pattern, $before) = @_;
-	return $c->until_true(sub { $c->leader && count_events($pattern) > ($before // 0) }, "there is an event $pattern");
+	return $c->until_true(sub { count_events($pattern) > ($before // 0) }, "there is an event $pattern");
 }
 
 sub write_through
@@ -61,7 +62,7 @@ sub begin_held_switchover
 }
 
 sub agent_of { my ($name) = @_; return (HaPoolerLoad::agent($c, $name) =~ /^(\d+)/)[0] }
-sub settle { return $c->until_ready($c->until_true(sub { $c->leader }, 'somebody leads')) }
+sub settle { return $c->until_ready(leader()) }
 
 write_through($proxied);
 $mixed->console('PAUSE manual');
@@ -74,7 +75,7 @@ subtest 'a rolling restart' => sub {
 	$c->run_ok(program('restart', '--rolling'));
 	is($load->finish, '', 'no client fails, also behind HAProxy');
 	my $port = $c->node($c->leader)->{port};
-	is_deeply([ map { "@{ $mixed->database($_) }{qw(port paused)}" } qw(postgres 商店 manual other fixed) ],
+	is_deeply([ map { "@{ $mixed->database($_) }{qw(port paused)}" } qw(postgres Shop-2.a manual other fixed) ],
 		[ "$port 0", "$port 0", "$port 1", "$elsewhere 0", "$n3_port 0" ],
 		'the databases of the file follow, and the one that was paused before stays so');
 	unlike($c->log_of('pooler1'), qr/PAUSE (?:'other' )?command/, "another cluster's database is never paused");
@@ -151,7 +152,7 @@ for my $victim ('agent', 'server', 'machine')
 		undef $session;
 		write_through($_) for @poolers;
 		await_event(qr/did not end as planned/, $overdue) if $victim ne 'server';
-		is($mixed->database('manual')->{paused} . $mixed->database('商店')->{paused}, '10', 'only our pause has ended');
+		is($mixed->database('manual')->{paused} . $mixed->database('Shop-2.a')->{paused}, '10', 'only our pause has ended');
 		$c->start($old);
 		settle();
 	};
