@@ -15,7 +15,7 @@ my $VERIFIER = 'SCRAM-SHA-256$4096:cGdfaGFvcHMtcG9vbGVyIQ==$'
   . 'TiB4iWHsP10YU/lDxFUZJPmrEq4B831605LfoArGwB0=:aHMEqzQTd4zqCkkFDKB6+ozEdpca7mG7h4zrDE1GSlg=';
 
 my @alive;
-END { my $status = $?; $_->stop for @alive; $? = $status }
+END { local $? = 0; $_->stop for @alive }
 
 sub write_file
 {
@@ -106,7 +106,7 @@ sub start
 	until (IO::Socket::INET->new(PeerAddr => $self->name))
 	{
 		croak "pgbouncer did not start; see $self->{dir}.log" if Time::HiRes::time() > $until;
-		select(undef, undef, undef, 0.02);
+		Time::HiRes::sleep(0.02);
 	}
 	return;
 }

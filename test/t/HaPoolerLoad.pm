@@ -52,9 +52,10 @@ sub agent
 	open(my $file, '<', $c->state_file($name, 'pooler_agent')) or return;
 	my $pid = int(<$file>);
 	close $file;
-	open($file, '<', "/proc/$pid/cmdline") or return;
-	my $words = <$file> // return;
-	close $file;
+	open(my $command, '<', "/proc/$pid/cmdline") or return;
+	my $words = <$command>;
+	close $command;
+	return if !defined $words;
 	return join(' ', $pid, split(/\0/, $words));
 }
 

@@ -30,7 +30,7 @@ my ($plain, $mixed, $proxied) = my @poolers = HaPoolerLoad::prepare($c, {},
 
 sub leader { return $c->until_true(sub { $c->leader }, 'somebody leads') }
 sub program { my ($verb, @words) = @_; return ('pg_haops', $verb, '--data', $c->data(leader()), @words) }
-sub events { return $c->run_ok(program('events', '--json')) }
+sub events { return $c->until_true(sub { ($c->run(program('events', '--json')))[1] }, 'the leader answers') }
 sub count_events { my ($pattern) = @_; return scalar(() = events() =~ /$pattern/g) }
 sub pauses { my ($number) = @_; return scalar(() = $c->log_of("pooler$number") =~ /PAUSE .*command/g) }
 
