@@ -160,12 +160,13 @@ move_in_file(const Move *move, const char *path, HaFault *fault)
 								 "change the file, then run pgbackrest stanza-upgrade on the leader",
 				 "cannot set pgBackRest's pg1-path to \"%s\" in \"%s\": %s", move->to, path, strerror(errno));
 	else if (differs && !move->dry_run)
-		move->teller.tell(
-			move->teller.self,
-			ha_path(
-				"set pg1-path to \"%s\" in \"%s\"; if another machine runs pgbackrest backup, change the path there too",
-				move->to, path)
-				.text);
+	{
+		HaPath said = ha_path("set pg1-path to \"%s\" in \"%s\"; if another machine runs pgbackrest backup, "
+							  "change the path there too",
+							  move->to, path);
+
+		move->teller.tell(move->teller.self, said.text);
+	}
 	free(text);
 	free(moved);
 	return ok;
