@@ -138,6 +138,20 @@ ha_major_is_way_back(const HaConfig *config, const HaStatus *member)
 		ha_generation_is_way_back(config, &member->history, member->position.lsn);
 }
 
+/* A leader that has handed over restarts at this moment. */
+static bool
+ask_patiently(HaMajor *major, const HaMember *member, HaStatus *status)
+{
+	HaUs until_us = ha_clock_now().mono_us + major->reach->limit_us;
+
+	while (!ha_contact_member(&major->reach->contact, member, status, HA_CONTACT_ONE_US, &(HaFault){0}))
+	{
+		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(HA_SECOND_US / 10))
+			return false;
+	}
+	return true;
+}
+
 void
 ha_major_tell_rest(HaMajor *major)
 {
@@ -153,7 +167,7 @@ ha_major_tell_rest(HaMajor *major)
 	{
 		if ((member->flags & HA_MEMBER_DATA) == 0 || member->id == major->leader.id)
 			continue;
-		if (!ha_contact_member(&major->reach->contact, member, &own, HA_CONTACT_ONE_US, &(HaFault){0}))
+		if (!ask_patiently(major, member, &own))
 			printf("%s does not answer\n", member->name);
 		else if (ha_history_generation(&own.history) == ha_history_generation(&config->history))
 			following++;

@@ -179,8 +179,12 @@ take_over(HaArchiveProgress progress, List *history, const HaStatus *status)
 {
 	const TimeLineHistoryEntry *newest = linitial(history);
 	HaLsn fork = newest->begin - newest->begin % SEGMENT;
-	bool reported = progress.archived_lsn != 0;
+	bool reported;
 
+	/* pg_upgrade skips some segments, and the WAL from before it is not this server's to archive. */
+	if (progress.tli != 0 && progress.tli < ha_history_generation(&status->history))
+		progress = (HaArchiveProgress){.tli = progress.tli};
+	reported = progress.archived_lsn != 0;
 	if (!reported)
 	{
 		bool after_old_release = progress.tli == 0 && !ha_config_is_single(&status->config);

@@ -478,6 +478,13 @@
 	X(POOLER_FAILED, HA_EVENT_KIND_SERVER, WARNING, "pooler $1 has failed: %2", "连接池 %1 出现故障：%2", .sent = true) \
 	X(POOLER_REFUSED, HA_EVENT_KIND_SERVER, WARNING, "pooler $1 has prevented a switchover: %2", \
 	  "连接池 %1 阻止了主备切换：%2") \
-	X(POOLER_FOLLOWS, HA_EVENT_KIND_SERVER, INFO, "pooler $1 now points at $2", "连接池 %1 现已指向 %2")
+	X(POOLER_FOLLOWS, HA_EVENT_KIND_SERVER, INFO, "pooler $1 now points at $2", "连接池 %1 现已指向 %2") \
+	X(MAJOR_BEGINS, HA_EVENT_KIND_SERVER, WARNING, "this leader stops for an upgrade to PostgreSQL #1", \
+	  "本主库将停止，以升级到 PostgreSQL %1", .sent = true, \
+	  .title = {"%o stops for a planned major upgrade", "%o 因计划内的主版本升级而停止"}, \
+	  .advice = {"There is no leader, and failover is paused, until pg_upgrade has ended. If the command was " \
+				 "interrupted, run pg_haops upgrade --major on that node again.", \
+				 "pg_upgrade 结束之前集群没有主库，自动切换处于暂停状态。如果命令被中断，请在该节点重新运行 " \
+				 "pg_haops upgrade --major。"})
 
 #endif
