@@ -34,6 +34,7 @@ is($cluster->running_major('n1') . ' ' . $cluster->running_major('n2'), '18 16',
 like($cluster->upgrade('n2', 18), qr/^1 .*no way back/s, 'and stays so');
 $cluster->upgrade_ok('n2', 18, '--finish');
 is($cluster->running_major('n2'), 18, 'until the user finishes the upgrade');
+like($cluster->command('n2', 'events'), qr/stops for an upgrade to PostgreSQL 18/, 'an event has announced it');
 is($load->finish, '', 'no client of the pooler has seen an error');
 
 $cluster->until_ready('n1');

@@ -72,7 +72,8 @@ subtest 'when the upgraded leader is lost' => sub {
 subtest 'with manual failover' => sub {
 	my $cluster = upgraded_cluster(nodes => 2, before => sub { $_[0]->command('n1', qw(vote n2 off)) });
 
-	like($cluster->go_back('n2'), qr/^0 .*leads with PostgreSQL 16/s, 'a standby without a vote goes back');
+	like($cluster->go_back('n2'), qr/^0 .*leads with PostgreSQL 16.*next, on that node/s,
+		'a standby without a vote goes back, and says what is left to do');
 	$cluster->upgrade_ok('n1', 16);
 	is($cluster->sql('n1', 'TABLE t'), 'before', 'and the other node follows it');
 };
