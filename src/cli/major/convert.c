@@ -121,7 +121,7 @@ refuse_tablespace(const char *directory, HaFault *fault)
 }
 
 static bool
-may_begin(HaWorkServers *servers, HaControl *old, HaFault *fault)
+may_begin(HaWorkServers *servers, HaFault *fault)
 {
 	const HaLocal *local = servers->local;
 	char *role = ha_files_read(ha_work_path(local, SUPERUSER_FILE).text, sizeof(servers->login.role) - 1, NULL);
@@ -133,11 +133,6 @@ may_begin(HaWorkServers *servers, HaControl *old, HaFault *fault)
 		return ha_fault(fault, NULL, "the conversion of \"%s\" was interrupted, or was not prepared", local->data);
 	if (ha_pgdata_in_use(local->data, &pid))
 		return ha_fault(fault, NULL, "process %d is still running in \"%s\"", (int) pid, local->data);
-	if (!ha_pgdata_control(local->programs, local->data, old, fault))
-		return false;
-	if (old->state != HA_CONTROL_SHUT_DOWN)
-		return ha_fault(fault, NULL, "the server in \"%s\" was not shut down cleanly as a primary: its state is \"%s\"",
-						local->data, old->state_text);
 
 	/* ha_convert_undo() removes such directories, so none may be there before. */
 	return ha_pgdata_programs_major(servers->programs, &servers->major, fault) &&
@@ -219,7 +214,12 @@ ha_convert_run(const HaLocal *local, const char *programs, HaTli tli, HaControl 
 
 	if (ha_work_has(local, HA_WORK_CONVERTED))
 		return read_result(local, programs, tli, converted, fault);
-	if (!may_begin(&servers, &old, fault) || !move_out(local, fault))
+	if (!may_begin(&servers, fault) || !ha_pgdata_control(local->programs, local->data, &old, fault))
+		return false;
+	if (old.state != HA_CONTROL_SHUT_DOWN)
+		return ha_fault(fault, NULL, "the server in \"%s\" was not shut down cleanly as a primary: its state is \"%s\"",
+						local->data, old.state_text);
+	if (!move_out(local, fault))
 		return false;
 
 	/* The old directory reaches all file systems that the new one will. */
