@@ -78,6 +78,7 @@ like(($backup->run('backups'))[1], qr/PostgreSQL 18.*proven.*also kept: PostgreS
 is(($cluster->run($pg_haops, qw(drill --dir), $backup->dir, '--to', $old_time))[0], 0,
 	'the old backup passes a drill');
 ok(until_archived(), 'the own archive continues');
+is($backup->sql('SELECT count(hole_at) FROM haops_internal.archive_progress()'), 0, 'the skipped segments are no hole');
 
 like($cluster->go_back('n3'), qr/^0 /, 'the cluster goes back');
 $cluster->upgrade_ok('n1', 16);
