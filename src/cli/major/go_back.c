@@ -124,6 +124,8 @@ ha_major_go_back(HaMajor *major, const char *accepted, HaFault *fault)
 	major->programs = ha_path("%s", major->local.programs);
 	major->version = major->local.major;
 	printf("this node leads with PostgreSQL %d, and accepts writes\n", major->version);
+	major->leader = own;
+	ha_major_announce(major, HA_EV_MAJOR_WENT_BACK);
 	ha_major_resume_archiving(major, true);
 	ha_major_tell_rest(major);
 	return true;

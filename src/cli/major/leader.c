@@ -22,7 +22,6 @@
 #include "member/watermark.h"
 #include "pgtools/member_query.h"
 #include "pooler/hold.h"
-#include "pooler/watch.h"
 
 #define POLL_US (20 * HA_US_PER_MS)
 
@@ -117,17 +116,6 @@ pause_failover(HaMajor *major, HaFault *fault)
 		return ha_fault(fault, NULL, "could not write to \"%s\": %s", major->local.state, strerror(errno));
 	return ha_contact_request(&reach->contact, major->leader.term, &(HaRequest){.kind = HA_REQUEST_PAUSE},
 							  &(HaReply){0}, reach->limit_us, fault);
-}
-
-/* The cards about the pause and the missing leader follow this one, and do not know their cause. */
-static void
-announce(const HaMajor *major)
-{
-	static HaWatch watch;
-
-	ha_watch_begin(&watch, &major->reach->contact.key, &major->leader);
-	(void) ha_watch_report(&watch, HA_EVENT(HA_EV_MAJOR_BEGINS, HA_ARG_INT(major->version)));
-	ha_watch_end_reports(&watch);
 }
 
 /* The shutdown then has little to write. A failure only costs time. */
@@ -332,7 +320,7 @@ ha_major_upgrade_leader(HaMajor *major, HaFault *fault)
 	if (!ha_turn_take(reach, ha_config_member(&major->leader.config, major->leader.id), fault) ||
 		!ha_major_begin(major, HA_MAJOR_CONVERTING, fault))
 		return false;
-	announce(major);
+	ha_major_announce(major, HA_EV_MAJOR_BEGINS);
 	checkpoint(major);
 	converted = pause_failover(major, fault) &&
 		ha_hold_begin(&hold, &reach->contact.key, &major->leader, major->wait_us, fault) &&

@@ -17,6 +17,7 @@
 #include "common/files.h"
 #include "common/process.h"
 #include "consensus/pure/generation.h"
+#include "pooler/watch.h"
 
 #define EXIT_US (10 * HA_SECOND_US)
 #define EXIT_TURN_US (5 * HA_US_PER_MS)
@@ -122,6 +123,16 @@ ha_major_resume_archiving(const HaMajor *major, bool leads)
 
 	if (!ha_major_upgrade_resume_archiving(&major->local, former, leads, ha_command_teller(), &fault))
 		ha_command_warn(&fault);
+}
+
+void
+ha_major_announce(const HaMajor *major, HaEventCode code)
+{
+	static HaWatch watch;
+
+	ha_watch_begin(&watch, &major->reach->contact.key, &major->leader);
+	(void) ha_watch_report(&watch, HA_EVENT(code, HA_ARG_INT(major->version)));
+	ha_watch_end_reports(&watch);
 }
 
 bool

@@ -36,6 +36,9 @@ extern bool ha_major_start(const HaMajor *major, HaFault *fault);
 /* A failure is only a warning, because the node keeps its WAL until the DBA has mended the archiving. */
 extern void ha_major_resume_archiving(const HaMajor *major, bool leads);
 
+/* The leader records this event, because the other events and cards of the moment do not know their cause. */
+extern void ha_major_announce(const HaMajor *major, HaEventCode code);
+
 /* This function looks for the leader, and keeps its status in `major`. */
 extern bool ha_major_find_leader(HaMajor *major, HaFault *fault);
 

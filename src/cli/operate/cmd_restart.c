@@ -164,6 +164,18 @@ follows(const HaMember *member)
 	return row.well || (row.state == HA_STATE_BLOCKED && (row.summary->blocks & ~HA_BLOCKS_DRAWBACK) == 0);
 }
 
+/* A node on the other side of a major upgrade is back when its server runs, because it follows nobody. */
+static bool
+is_back(const HaMember *member, const HaStatus *own)
+{
+	if (own->pg.state != HA_PG_STANDBY || own->role != HA_ROLE_FOLLOWER)
+		return false;
+	return (own->pg.blocks & HA_BLOCK_OTHER_GENERATION) != 0 ||
+		(follows(member) &&
+		 ((own->joined_term == leader.term && !(own->pg.blocks & HA_BLOCK_UNCONNECTED)) ||
+		  ha_members_row(&leader, member).delayed));
+}
+
 /* Others may be away. While it is cloned it answers, and is not well. */
 static bool
 await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
@@ -174,9 +186,7 @@ await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
 
 	while (!ha_contact_leader(&reach.contact, &leader, NULL, reach.limit_us, fault) ||
 		   !ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, fault) || own.run == run ||
-		   own.pg.state != HA_PG_STANDBY || own.role != HA_ROLE_FOLLOWER || !follows(member) ||
-		   ((own.joined_term != leader.term || (own.pg.blocks & HA_BLOCK_UNCONNECTED)) &&
-			!ha_members_row(&leader, member).delayed))
+		   !is_back(member, &own))
 	{
 		HaUs now_us = ha_clock_now().mono_us;
 
@@ -439,6 +449,10 @@ one(const char *name, HaRequestKind kind, HaFault *fault)
 		(named = ha_reach_named(&leader.config, name, fault)) == NULL)
 		return false;
 	member = *named;
+	if (kind == HA_REQUEST_CLONE && ha_status_summary(&leader, member.id) != NULL &&
+		(ha_status_summary(&leader, member.id)->blocks & HA_BLOCK_OTHER_GENERATION) != 0)
+		return ha_fault(fault, "run pg_haops upgrade --major on that node with the programs of the leader's version",
+						"%s has another major version of PostgreSQL than the leader", member.name);
 	return is_due(&member) ? cycle(&member, kind, fault) : puts("no setting is pending a restart") >= 0;
 }
 

@@ -66,7 +66,8 @@ ha_agent_process_record_event(const char *text)
 {
 	HaEventRecord event = ha_event_from_text(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, text);
 
-	if ((event.code < HA_EV_POOLERS_PAUSING || event.code > HA_EV_POOLER_FOLLOWS) && event.code != HA_EV_MAJOR_BEGINS)
+	if ((event.code < HA_EV_POOLERS_PAUSING || event.code > HA_EV_POOLER_FOLLOWS) && event.code != HA_EV_MAJOR_BEGINS &&
+		event.code != HA_EV_MAJOR_WENT_BACK)
 		ereport(ERROR, errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("this text is not an event of a pooler"));
 	event.severity = ha_event_type(event.code)->severity;
 	if (!ha_shmem_say(event))

@@ -205,6 +205,37 @@ is_heard_only(const HaStatus *status)
 	return starves && status->leader != status->id && status->leader == status->config.leader;
 }
 
+static bool
+has_stopped_for_upgrade(const Context *c, HaId leader)
+{
+	bool stopped = false;
+
+	for (const HaEventRecord *event = c->input->log.record; event < c->input->log.record + c->input->log.count; event++)
+	{
+		if (event->code == HA_EV_MAJOR_BEGINS || event->code == HA_EV_OPENED || event->code == HA_EV_RESUMED)
+			stopped = event->code == HA_EV_MAJOR_BEGINS && event->key.origin == leader;
+	}
+	return stopped && c->status->config.paused;
+}
+
+/* This is true if standbys answer, and all of them have the version from before the cluster's upgrade. */
+static bool
+has_only_ways_back(const Context *c)
+{
+	const HaStatus *status = c->status;
+	HaSet standbys = c->heard & ha_config_data(&status->config);
+	HaSet untouched = 0;
+
+	for (const HaSummary *member = status->summary; member < status->summary + status->summary_count; member++)
+	{
+		if ((member->blocks & HA_BLOCK_OTHER_GENERATION) != 0 &&
+			member->position.wal_term < status->config.history.entry[1].term &&
+			ha_history_generation(&status->config.history) != 0)
+			untouched |= ha_set_of(member->id);
+	}
+	return standbys != 0 && (standbys & ~untouched) == 0;
+}
+
 static void
 check_missing_leader(const Context *c, const HaMember *last)
 {
@@ -215,6 +246,10 @@ check_missing_leader(const Context *c, const HaMember *last)
 
 	if (c->input->other_key != 0)
 		add(c, PROBLEM(c, OTHER_KEY, NULL));
+	else if (!answers && has_stopped_for_upgrade(c, last->id))
+		add(c, PROBLEM(c, UPGRADE_UNDER_WAY, last->name));
+	else if (!answers && has_only_ways_back(c))
+		add(c, PROBLEM(c, UPGRADED_LEADER_DOWN, last->name));
 	else if (best != NULL && !answers)
 	{
 		c->result->force_member = best->id;

@@ -485,6 +485,13 @@
 	  .advice = {"There is no leader, and failover is paused, until pg_upgrade has ended. If the command was " \
 				 "interrupted, run pg_haops upgrade --major on that node again.", \
 				 "pg_upgrade 结束之前集群没有主库，自动切换处于暂停状态。如果命令被中断，请在该节点重新运行 " \
-				 "pg_haops upgrade --major。"})
+				 "pg_haops upgrade --major。"}) \
+	X(MAJOR_WENT_BACK, HA_EVENT_KIND_SERVER, WARNING, \
+	  "the cluster has gone back to PostgreSQL #1 on this member, without the writes since the upgrade", \
+	  "集群已在本节点回退到 PostgreSQL %1，升级之后的写入已丢失", .sent = true, \
+	  .title = {"the cluster has gone back to the previous major version on %o", "集群已在 %o 上回退到上一个主版本"}, \
+	  .advice = {"Copy the rows that you need from an upgraded node. Then run pg_haops upgrade --major there with " \
+				 "the old programs.", \
+				 "请先从已升级的节点导出需要的数据，再在这些节点上用旧版本的程序运行 pg_haops upgrade --major。"})
 
 #endif

@@ -143,6 +143,8 @@ ha_members_row(const HaStatus *status, const HaMember *member)
 	if (!data || row.summary->position.lsn == 0)
 		return row;
 	row.lsn = row.summary->position.lsn;
+	if (row.summary->blocks & HA_BLOCK_OTHER_GENERATION)
+		return row; /* Its position is in other WAL than the leader's. */
 	entry = ha_history_at(&status->config.history, row.lsn);
 	if (entry != NULL && entry->term == row.summary->position.wal_term)
 		row.tli = entry->tli;

@@ -154,6 +154,19 @@
 	  "保存客户端写入其中的数据并停止它，运行 pg_haops leave --member %1，再在该节点运行 pg_haops join --replace") \
 	X(NO_LOGINS, "no_logins", CRITICAL, "no client can log in to the leader %1; this does not trigger a failover", \
 	  "客户端无法登录主库 %1，且这不会触发故障切换", "fix the cause; if only %1 is affected, run pg_haops switchover", \
-	  "请排除原因；如果问题只在 %1，可运行 pg_haops switchover")
+	  "请排除原因；如果问题只在 %1，可运行 pg_haops switchover") \
+	X(UPGRADE_UNDER_WAY, "paused_without_leader", CRITICAL, "there is no leader: %1 has stopped for a major upgrade", \
+	  "没有主库：%1 已因主版本升级而停止", \
+	  "wait for pg_haops upgrade --major on %1; if that command was interrupted, run it again\n" \
+	  "if %1 is lost, make sure that it is stopped, and run pg_haops failover --force on a standby", \
+	  "请等待 %1 上的 pg_haops upgrade --major 结束；如果该命令被中断，请重新运行\n" \
+	  "如果 %1 无法恢复，请确认它已停止，再在备库上运行 pg_haops failover --force") \
+	X(UPGRADED_LEADER_DOWN, "leader_down", CRITICAL, \
+	  "the last leader %1 does not answer, and no standby that answers has been upgraded", \
+	  "上一任主库 %1 没有应答，且有应答的备库都尚未升级", \
+	  "start %1\n" \
+	  "if it is lost, run pg_haops upgrade --go-back on a standby, which loses all writes since the upgrade", \
+	  "启动 %1\n" \
+	  "如果它无法恢复，请在备库上运行 pg_haops upgrade --go-back，升级之后的所有写入都会丢失")
 
 #endif

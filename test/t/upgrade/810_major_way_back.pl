@@ -14,7 +14,7 @@ sub upgraded_cluster
 	my (%arguments) = @_;
 	my $cluster = HaMajor->new(options => $HaBackup::QUICK, %arguments);
 
-	$cluster->sql('n1', q{CREATE TABLE t (written text); INSERT INTO t VALUES ('before')});
+	$cluster->sql('n1', q{CREATE EXTENSION pg_haops; CREATE TABLE t (written text); INSERT INTO t VALUES ('before')});
 	$arguments{before}->($cluster) if $arguments{before};
 	$cluster->upgrade_ok('n1', 18);
 	$cluster->sql('n1', q{INSERT INTO t VALUES ('after')});
@@ -26,6 +26,7 @@ subtest 'from a running leader' => sub {
 
 	$cluster->upgrade_ok('n2', 18);
 	like($cluster->command('n3', qw(upgrade --go-back)), qr/^1 Going back loses .* of WAL/, 'it says what it loses');
+	is($cluster->sql('n1', q{SELECT lag_bytes FROM haops.cluster WHERE member = 'n3'}), '', 'the way back shows no lag');
 	like($cluster->go_back('n2'), qr/^1 .*does not have an earlier version/s, 'an upgraded node is no way back');
 	like($cluster->command('n1', qw(switchover --to n3)), qr/^1/, 'a switchover does not go back');
 
@@ -57,12 +58,14 @@ subtest 'when the upgraded leader is lost' => sub {
 	my $cluster = upgraded_cluster(nodes => 2, witnesses => 1, options => "$HaBackup::QUICK\npg_haops.auto_clone = on",
 		lossy => 1);
 
-	like($cluster->command('n1', qw(reinit n2 --wait 10)), qr/^1/, 'reinit does not replace the way back');
-	$cluster->start('n2') if !$cluster->postmaster('n2');
+	like($cluster->command('n1', qw(reinit n2)), qr/^1 .*another major/s, 'reinit does not replace the way back');
+	like($cluster->command('n1', qw(restart --member n2)), qr/^0/, 'which can be restarted');
 	$cluster->power_off('n1');
 	$cluster->pass_time(12);
 	is($cluster->sql('n2', 'SELECT pg_is_in_recovery()'), 't', 'the old version is not elected by itself');
-	like($cluster->go_back('n2'), qr/^0 .*leads with PostgreSQL 16/s, 'it is on request');
+	like($cluster->command('n2', 'status'), qr/upgrade --go-back/, 'status names the way back');
+	like($cluster->go_back('n2'), qr/^0 .*leads with PostgreSQL 16/s, 'it is elected on request');
+	ok($cluster->until_logged('n2', qr/has gone back to PostgreSQL 16/), 'an event says what has happened');
 	$cluster->start('n1');
 	$cluster->pass_time(5);
 	is($cluster->sql('n1', 'SELECT pg_is_in_recovery()'), 't', 'the upgraded node does not lead again');

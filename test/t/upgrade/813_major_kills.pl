@@ -47,6 +47,7 @@ kill_when('n1', 'as the old files are moved', sub { !has('n1', 'global') });
 kill_when('n1', 'during pg_upgrade',
 	sub { -e $cluster->state_file('n1', 'major_upgrade/new/postmaster.pid') && !has('n1', 'global') });
 kill_when('n1', 'after pg_upgrade', sub { step_is('n1', 'converted') });
+like($cluster->command('n2', 'status'), qr/n1 has stopped for a major upgrade/, 'status says why nobody leads');
 kill_when('n1', 'during the swap', sub { $cluster->major_of('n1') == 18 });
 kill_when('n1', 'before the start', sub { step_is('n1', 'switched') });
 kill_when('n1', 'after the start', sub { has('n1', 'postmaster.pid') });
