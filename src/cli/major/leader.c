@@ -24,6 +24,7 @@
 #include "pooler/hold.h"
 
 #define POLL_US (20 * HA_US_PER_MS)
+#define OWN_ELECTION_US (3 * HA_SECOND_US)
 
 /* ---- Before any write stops ---- */
 
@@ -222,23 +223,44 @@ switch_version(HaMajor *major, HaFault *fault)
 
 /* ---- With the new version ---- */
 
+/* When the command goes on much later, another node may lead. */
+static bool
+await_leader(HaMajor *major, HaFault *fault)
+{
+	HaReach *reach = major->reach;
+	HaUs until_us = ha_clock_now().mono_us + major->wait_us;
+
+	while (!ha_launch_await(&major->local, &reach->contact, reach->hard.id, true, OWN_ELECTION_US, fault))
+	{
+		if (ha_contact_leader(&reach->contact, &major->leader, NULL, HA_CONTACT_ONE_US, &(HaFault){0}) &&
+			ha_status_leads(&major->leader))
+			return true;
+		if (!ha_pgdata_in_use(major->local.data, &(pid_t){0}) || ha_process_interrupted() ||
+			ha_clock_now().mono_us >= until_us)
+			return false;
+	}
+	return ha_major_find_leader(major, fault);
+}
+
+static bool
+add_way_on(HaFault *fault)
+{
+	size_t used = strlen(fault->hint);
+
+	snprintf(fault->hint + used, sizeof(fault->hint) - used,
+			 "%sto continue, run this command again; to give up, run pg_haops upgrade --go-back on a standby",
+			 used > 0 ? "; " : "");
+	return false;
+}
+
 static bool
 open_for_writes(HaMajor *major, HaFault *fault)
 {
-	HaReach *reach = major->reach;
 	HaTli generation = major->progress.tli;
 
-	if (major->progress.step == HA_MAJOR_CONVERTED && !switch_version(major, fault))
-		return false;
-	if (!ha_major_start(major, fault))
-		return false;
-
-	/* When the command goes on much later, another node may lead. */
-	if (!(ha_contact_leader(&reach->contact, &major->leader, NULL, POLL_US, &(HaFault){0}) &&
-		  major->leader.id != reach->hard.id) &&
-		!(ha_launch_await(&major->local, &reach->contact, reach->hard.id, true, major->wait_us, fault) &&
-		  ha_major_find_leader(major, fault)))
-		return false;
+	if ((major->progress.step == HA_MAJOR_CONVERTED && !switch_version(major, fault)) ||
+		!ha_major_start(major, fault) || !await_leader(major, fault))
+		return add_way_on(fault);
 	return ha_history_generation(&major->leader.config.history) == generation ||
 		ha_fault(fault,
 				 ha_path("run pg_haops upgrade --major %.400s on this node", major->progress.old_programs.text).text,
@@ -260,21 +282,10 @@ finish(HaMajor *major, HaFault *fault)
 	return true;
 }
 
-static bool
-add_way_on(HaFault *fault)
-{
-	size_t used = strlen(fault->hint);
-
-	snprintf(fault->hint + used, sizeof(fault->hint) - used,
-			 "%sto continue, run this command again; to give up, run pg_haops upgrade --go-back on a standby",
-			 used > 0 ? "; " : "");
-	return false;
-}
-
 bool
 ha_major_complete_leader(HaMajor *major, HaFault *fault)
 {
-	return (open_for_writes(major, fault) || add_way_on(fault)) && finish(major, fault);
+	return open_for_writes(major, fault) && finish(major, fault);
 }
 
 bool
@@ -325,7 +336,7 @@ ha_major_upgrade_leader(HaMajor *major, HaFault *fault)
 	converted = pause_failover(major, fault) &&
 		ha_hold_begin(&hold, &reach->contact.key, &major->leader, major->wait_us, fault) &&
 		convert(major, tli_max, fault);
-	opened = converted && (open_for_writes(major, fault) || add_way_on(fault));
+	opened = converted && open_for_writes(major, fault);
 	if (!converted && !ha_major_undo_leader(major, &other))
 		ha_command_warn(&other);
 	if (!ha_hold_end(&hold, &other))

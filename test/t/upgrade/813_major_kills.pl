@@ -68,4 +68,15 @@ is($cluster->until_writable, 'n2', 'the standby takes over');
 is($writer->lost, 0, 'no acknowledged row is lost');
 ok(!-e $cluster->state_file($_, 'major_upgrade'), "no work file is left on $_") for qw(n1 n2);
 
+# The operator may also give up after a kill, and force the standby.
+undef $writer;
+$cluster->end;
+$cluster = HaMajor->new(nodes => 2, witnesses => 1, options => $HaBackup::QUICK);
+kill_when('n1', 'after pg_upgrade', sub { step_is('n1', 'converted') });
+like($cluster->command('n2', qw(failover --force --yes-i-accept-loss story)), qr/^0/, 'the standby is forced');
+$cluster->sql('n2', q{CREATE TABLE forced AS SELECT 'kept' AS row});
+like($cluster->upgrade('n1', 18), qr/^1 .*has gone back/s, 'the repeated command says so');
+$cluster->upgrade_ok('n1', 16);
+is($cluster->sql('n1', 'TABLE forced'), 'kept', 'and that node returns to the old version');
+
 done_testing();
