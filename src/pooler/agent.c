@@ -19,6 +19,7 @@
 #include "pooler/pause.h"
 #include "pooler/rescue.h"
 #include "pooler/steer.h"
+#include "pooler/written.h"
 
 #define AGENT_FILE "pooler_agent"
 
@@ -28,11 +29,15 @@
 #define SWITCHOVER_LIMIT_US (15 * HA_SECOND_US)
 #define TARGET_FIRST_US (1000 * HA_US_PER_MS)
 #define ORPHAN_LIMIT_US (600 * HA_SECOND_US)
+#define REFUSED_LIMIT_US (3 * HA_SECOND_US)
+#define SETTING_AGAIN_US (2 * HA_SECOND_US)
 
 static struct
 {
 	int socket; /* This is -1 when the server has ended. */
 	HaId self;
+	char setting[HA_POOLERS_SETTING_SIZE];
+	HaUs setting_due_us; /* Without a server, the leader is asked for the setting at this time. */
 	HaPoolerList list;
 	HaAgentWish wish;
 	unsigned answered; /* This is the number of the last wish that was served. */
@@ -173,6 +178,25 @@ serve_switchover(void)
 
 /* ---- At other times ---- */
 
+/* Without a server nobody announces a new setting, so the agent takes the leader's. */
+static void
+adopt_setting(void)
+{
+	static HaPoolerList list;
+	char setting[HA_POOLERS_SETTING_SIZE];
+	bool is_new = ha_watch_setting(&agent.watch, setting) && strcmp(setting, agent.setting) != 0 &&
+		ha_pooler_list_parse(setting, &list, &(HaFault){0});
+
+	agent.setting_due_us = ha_clock_now().mono_us + SETTING_AGAIN_US;
+	if (!is_new)
+		return;
+	ha_steer_expect_switchover(&agent.steering, &agent.list, false);
+	memset(agent.steering.pooler, 0, sizeof(agent.steering.pooler));
+	snprintf(agent.setting, sizeof(agent.setting), "%s", setting);
+	agent.list = list;
+	agent.quits = list.count == 0;
+}
+
 /* This function returns true if there is a leader. */
 static bool
 look_after_poolers(void)
@@ -189,6 +213,11 @@ look_after_poolers(void)
 	role = !has_leader												  ? HA_RESCUE_NO_LEADER :
 		watch->status.id == agent.self && ha_watch_is_writable(watch) ? HA_RESCUE_LEADER :
 																		HA_RESCUE_FOLLOWER;
+	if (has_leader && agent.socket < 0 && !agent.steering.expects_switchover && ha_watch_is_writable(watch) &&
+		ha_clock_now().mono_us >= agent.setting_due_us)
+		adopt_setting();
+	if (agent.quits && agent.list.count == 0)
+		return has_leader;
 	if (has_leader)
 		ha_steer_point(&agent.steering, &agent.list, watch, 0);
 	if (agent.has_news && watch->heard_us != heard_us && ha_watch_events(watch))
@@ -218,6 +247,17 @@ is_replaced(const char *file, const char *mark)
 	return replaced;
 }
 
+/* When a member leaves, the others get a new key. Their refusal may then be all that its agent hears of that. */
+static bool
+is_cut_off(void)
+{
+	const HaWatch *watch = &agent.watch;
+
+	return ha_config_member(&watch->config, agent.self) == NULL ||
+		watch->refused_us - watch->heard_us > REFUSED_LIMIT_US ||
+		ha_clock_now().mono_us - watch->heard_us > ORPHAN_LIMIT_US;
+}
+
 static bool
 read_own_state(const char *state_directory, HaFault *fault)
 {
@@ -242,6 +282,8 @@ ha_agent_run(int socket, const char *state_directory, const char *key_file, cons
 	if (!ha_pooler_list_parse(setting, &agent.list, fault) || !read_own_state(state_directory, fault) ||
 		!ha_local_read_key(key_file, &agent.watch.key, fault))
 		return false;
+	snprintf(agent.setting, sizeof(agent.setting), "%s", setting);
+	ha_written_load(state_directory, &agent.list, &agent.steering);
 
 	/* With a full disk the agent works all the same, but ends with its server. */
 	(void) ha_files_write(file.text, mark.text, strlen(mark.text), 0600);
@@ -250,9 +292,9 @@ ha_agent_run(int socket, const char *state_directory, const char *key_file, cons
 		HaKey key;
 
 		listen_to_server(wait_ms);
-		if (agent.quits ||
-			(agent.socket < 0 &&
-			 (is_replaced(file.text, mark.text) || ha_clock_now().mono_us - agent.watch.heard_us > ORPHAN_LIMIT_US)))
+		if (agent.quits)
+			ha_written_forget(state_directory);
+		if (agent.quits || (agent.socket < 0 && (is_replaced(file.text, mark.text) || is_cut_off())))
 			return true;
 		if (ha_local_read_key(key_file, &key, &(HaFault){0})) /* The key may have been rotated. */
 			agent.watch.key = key;
@@ -260,5 +302,6 @@ ha_agent_run(int socket, const char *state_directory, const char *key_file, cons
 			serve_switchover();
 		wait_ms = look_after_poolers() && agent.socket >= 0 && !agent.steering.expects_switchover ? REST_MS : WATCH_MS;
 		ha_watch_end_reports(&agent.watch);
+		ha_written_save(state_directory, &agent.list, &agent.steering);
 	}
 }

@@ -3,8 +3,9 @@
  *
  * The agent pauses all poolers when its server is about to hand the leadership over, points the poolers on its machine
  * at each new leader, and ends pauses that others have left open. It outlives its server, which restarts in every
- * switchover and may stay down after a failover. It ends when its file in the state directory names another agent or is
- * gone, or when it has had no server and no answer from any member for ten minutes.
+ * switchover and may stay down after a failover. Without a server it takes the leader's setting. It then ends when that
+ * is empty, when its member has left, when its file in the state directory names another agent or is gone, or when no
+ * member has answered for ten minutes.
  *
  * The server and the agent exchange the texts below through a socket that is the agent's standard input. They may be of
  * different releases during an upgrade.

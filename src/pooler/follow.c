@@ -17,6 +17,7 @@
 #include "common/signals.h"
 
 #define FILE_BYTES_MAX ((size_t) 16 * 1024 * 1024)
+#define INCLUDED_FILES_MAX 32
 #define LOCK_TRIES 500
 #define LOCK_AGAIN_US (2 * HA_US_PER_MS)
 
@@ -130,6 +131,16 @@ is_in_effect(const HaPoolerDatabases *databases, const HaIniRewrite *rewrite)
 }
 
 bool
+ha_follow_look(HaConsole *console, bool reloads, HaPoolerDatabases *databases)
+{
+	/* A pooler that rejects the reload still says where it leads. */
+	if (reloads && !ha_console_command(console, "RELOAD", NULL, HA_CONSOLE_LIMIT_US) &&
+		!ha_console_was_refused(console))
+		return false;
+	return ha_console_databases(console, databases);
+}
+
+bool
 ha_follow_reload(HaConsole *console, const HaIniRewrite *rewrite, bool changed)
 {
 	HaPoolerDatabases databases = {0};
@@ -139,8 +150,37 @@ ha_follow_reload(HaConsole *console, const HaIniRewrite *rewrite, bool changed)
 		done = ha_console_command(console, "RELOAD", NULL, HA_CONSOLE_LIMIT_US) &&
 			ha_console_databases(console, &databases);
 	if (done && !is_in_effect(&databases, rewrite))
-		done = ha_fault(&console->fault, NULL, "the pooler does not use file \"%s\" after a reload; see its log",
+		done = ha_fault(&console->fault, HA_FOLLOW_INCLUDE_HINT,
+						"the pooler does not use file \"%s\" after a reload; see its log",
 						console->pooler->value[HA_POOLER_FILE]);
 	ha_console_free_databases(&databases);
 	return done;
+}
+
+/* A relative path starts at the pooler's working directory, which is not known, so it could name any file. */
+bool
+ha_follow_is_left_out(HaConsole *console)
+{
+	HaPath *files = calloc(INCLUDED_FILES_MAX + 1, sizeof(HaPath));
+	int count = 1;
+	struct stat wanted;
+	bool left_out = files != NULL && stat(console->pooler->value[HA_POOLER_FILE], &wanted) == 0 &&
+		ha_console_setting(console, "conffile", files[0].text, sizeof(files[0].text));
+
+	for (int i = 0; left_out && i < count; i++)
+	{
+		size_t size;
+		struct stat about;
+		bool is_other = files[i].text[0] == '/' && stat(files[i].text, &about) == 0 && S_ISREG(about.st_mode) &&
+			(about.st_dev != wanted.st_dev || about.st_ino != wanted.st_ino);
+		char *text = is_other ? ha_files_read(files[i].text, FILE_BYTES_MAX, &size) : NULL;
+		const char *at = text;
+
+		left_out = text != NULL;
+		while (left_out && ha_ini_next_include(&at, files[count].text, sizeof(files[count].text)))
+			left_out = ++count <= INCLUDED_FILES_MAX;
+		free(text);
+	}
+	free(files);
+	return left_out;
 }

@@ -16,8 +16,6 @@
 #include "pooler/pause.h"
 #include "pooler/refusal.h"
 
-#define SETTING_SQL "SELECT current_setting('pg_haops.poolers', true)"
-
 /* The holder needs less than this to pause or to resume. */
 #define STEP_LIMIT_US (30 * HA_SECOND_US)
 #define LEADER_LIMIT_US (2 * HA_SECOND_US)
@@ -40,8 +38,8 @@ ha_hold_read_setting(const HaKey *key, const HaStatus *leader, HaPoolerList *lis
 {
 	char setting[HA_POOLERS_SETTING_SIZE];
 
-	return ha_pgconn_value(ha_member_target(key, ha_config_member(&leader->config, leader->id)), HA_SQL(SETTING_SQL),
-						   setting, sizeof(setting), fault) &&
+	return ha_pgconn_value(ha_member_target(key, ha_config_member(&leader->config, leader->id)),
+						   HA_SQL(HA_POOLERS_SETTING_SQL), setting, sizeof(setting), fault) &&
 		ha_pooler_list_parse(setting, list, fault);
 }
 

@@ -8,6 +8,8 @@
 #include <string.h>
 
 #define BLANKS " \t\r"
+#define INCLUDE "%include"
+#define MORE ", ..."
 #define POSTGRESQL_PORT 5432
 
 /* A word includes its quotes. */
@@ -64,7 +66,7 @@ is_word(Word word, const char *text)
 	return (size_t) (word.end - word.start) == strlen(text) && memcmp(word.start, text, strlen(text)) == 0;
 }
 
-/* This function returns false for a line that is no entry with a host. */
+/* This function returns false for a line that is no entry. */
 static bool
 read_entry(const char *at, Entry *entry)
 {
@@ -77,7 +79,7 @@ read_entry(const char *at, Entry *entry)
 		Word value;
 
 		if (*at++ != '=')
-			return entry->host.start != NULL;
+			return true;
 		value = read_word(&at, "'", BLANKS "\n");
 		if (is_word(key, "host"))
 			entry->host = value;
@@ -92,7 +94,8 @@ endpoint_of(const Entry *entry)
 	HaEndpoint endpoint = {.port = POSTGRESQL_PORT};
 	char port[16];
 
-	unquote(entry->host, endpoint.host, sizeof(endpoint.host));
+	if (entry->host.start != NULL)
+		unquote(entry->host, endpoint.host, sizeof(endpoint.host));
 	if (entry->port.start != NULL)
 	{
 		unsigned long number;
@@ -126,6 +129,22 @@ write_entry(FILE *out, Word line, const Entry *entry, const HaEndpoint *leader)
 	}
 }
 
+static void
+note_stray(const Entry *entry, HaIniRewrite *rewrite)
+{
+	size_t length = strlen(rewrite->strays);
+	size_t room = sizeof(rewrite->strays) - length;
+	char name[HA_DATABASE_NAME_SIZE];
+
+	unquote(entry->name, name, sizeof(name));
+	if (length > 0 && rewrite->strays[length - 1] != '"')
+		return;
+	if (strlen(name) + strlen(", \"\"" MORE) < room)
+		snprintf(rewrite->strays + length, room, "%s\"%s\"", length > 0 ? ", " : "", name);
+	else
+		snprintf(rewrite->strays + length, room, MORE);
+}
+
 /* This function returns true if it has written the line. */
 static bool
 rewrite_line(FILE *out, Word line, HaIniRewrite *rewrite)
@@ -138,7 +157,10 @@ rewrite_line(FILE *out, Word line, HaIniRewrite *rewrite)
 	endpoint = endpoint_of(&entry);
 	if (endpoint.port == 0 || endpoint.host[0] == '\0' ||
 		!(ha_endpoint_is_member(&endpoint, rewrite->config) || ha_endpoint_equal(&endpoint, &rewrite->previous)))
+	{
+		note_stray(&entry, rewrite);
 		return false;
+	}
 	rewrite->followers++;
 	if (!is_word(entry.name, "*"))
 		unquote(entry.name, rewrite->sample, sizeof(rewrite->sample));
@@ -158,6 +180,7 @@ ha_ini_rewrite(const char *text, HaIniRewrite *rewrite)
 
 	rewrite->followers = 0;
 	rewrite->sample[0] = '\0';
+	rewrite->strays[0] = '\0';
 	if (out == NULL)
 		return NULL;
 	for (Word line = {text, text}; *line.end != '\0'; line.start = line.end)
@@ -175,4 +198,25 @@ ha_ini_rewrite(const char *text, HaIniRewrite *rewrite)
 		return result;
 	free(result);
 	return NULL;
+}
+
+bool
+ha_ini_next_include(const char **at, char *path, size_t size)
+{
+	while (**at != '\0')
+	{
+		const char *start = *at + strspn(*at, BLANKS);
+		const char *end = strchrnul(start, '\n');
+
+		*at = end + (*end == '\n');
+		if (strncmp(start, INCLUDE, strlen(INCLUDE)) != 0 || strspn(start + strlen(INCLUDE), " \t") == 0)
+			continue;
+		start += strlen(INCLUDE);
+		start += strspn(start, BLANKS);
+		while (end > start && strchr(BLANKS, end[-1]) != NULL)
+			end--;
+		snprintf(path, size, "%.*s", (int) (end - start), start);
+		return true;
+	}
+	return false;
 }

@@ -20,9 +20,13 @@ typedef struct HaIniRewrite
 	/* ha_ini_rewrite() sets these. */
 	int followers;						/* So many entries point at the leader now. */
 	char sample[HA_DATABASE_NAME_SIZE]; /* This names one of them, and is empty if there is only the fallback "*". */
+	char strays[4 * HA_DATABASE_NAME_SIZE]; /* These entries do not follow. The list ends with "..." if it is full. */
 } HaIniRewrite;
 
 /* This function returns the new text, which the caller frees, or NULL without memory. */
 extern char *ha_ini_rewrite(const char *text, HaIniRewrite *rewrite);
+
+/* This function copies the path of the next %include, and moves *at past its line. It returns false at the end. */
+extern bool ha_ini_next_include(const char **at, char *path, size_t size);
 
 #endif

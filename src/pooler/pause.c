@@ -64,8 +64,9 @@ choose_databases(HaPausePart *part)
 		ours += is_ours(part, &part->before.database[i]);
 	part->whole = ours == part->before.count;
 	return ours > 0 || part->whole ||
-		ha_fault(&part->console.fault, NULL, "none of its databases points at host %s, port %u", part->server.host,
-				 (unsigned) part->server.port);
+		ha_fault(&part->console.fault,
+				 has_route(part) ? "spell via as in the pooler's [databases]" : HA_FOLLOW_INCLUDE_HINT,
+				 "none of its databases points at host %s, port %u", part->server.host, (unsigned) part->server.port);
 }
 
 static void *
@@ -271,27 +272,50 @@ is_repointed(const HaPausePart *part, const HaPoolerDatabases *now)
 	return !any_behind;
 }
 
-static void
-await_leader(HaPausePart *part)
+/*
+ * A pooler that has been silent has missed its reload, and its own node tries again only seconds later. So it gets the
+ * reload from here, and its time starts again. This function returns false if it is silent once more.
+ */
+static bool
+await_repointing(HaPausePart *part)
 {
 	HaUs until_us = ha_clock_now().mono_us + HA_PAUSE_ROUTE_S * HA_SECOND_US;
 	HaPoolerDatabases now = {0};
-	HaFault cause = {0};
+	bool reloads = part->failed;
+	bool was_silent = false;
+	bool answers;
 
-	if (has_route(part) && !part->can_probe)
-		(void) ha_process_pause(UNTESTED_ROUTE_US);
-	else if (has_route(part) && !ha_route_await(&part->probe, until_us, &cause))
-		ha_fault(&part->route_fault, NULL, "%s did not lead to the leader in time: %s",
-				 part->console.pooler->value[HA_POOLER_VIA], cause.text);
-	while (!has_route(part) && ha_console_databases(&part->console, &now) && !is_repointed(part, &now))
+	while ((answers = ha_follow_look(&part->console, reloads, &now)) ? !is_repointed(part, &now) : !was_silent)
 	{
-		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
+		if (!answers)
+		{
+			was_silent = reloads = true;
+			until_us = ha_clock_now().mono_us + HA_PAUSE_ROUTE_S * HA_SECOND_US;
+		}
+		else if (ha_clock_now().mono_us >= until_us || !ha_process_pause(reloads ? HA_FOLLOW_AGAIN_US : AGAIN_US))
 		{
 			ha_fault(&part->route_fault, NULL, "it was not pointed at the new leader; is its node's server running?");
 			break;
 		}
 	}
 	ha_console_free_databases(&now);
+	return answers;
+}
+
+/* This function returns false if the pooler does not say where it leads. Its resume is then left to rescue.c. */
+static bool
+await_leader(HaPausePart *part)
+{
+	HaFault cause = {0};
+
+	if (!has_route(part))
+		return await_repointing(part);
+	if (!part->can_probe)
+		(void) ha_process_pause(UNTESTED_ROUTE_US);
+	else if (!ha_route_await(&part->probe, ha_clock_now().mono_us + HA_PAUSE_ROUTE_S * HA_SECOND_US, &cause))
+		ha_fault(&part->route_fault, NULL, "%s did not lead to the leader in time: %s",
+				 part->console.pooler->value[HA_POOLER_VIA], cause.text);
+	return true;
 }
 
 /* A rejected RESUME means that the pause is over: the pooler was restarted, or somebody has resumed it. */
@@ -314,10 +338,8 @@ resume_part(void *argument)
 	HaPausePart *part = argument;
 	bool resumed = true;
 
-	if (!part->must_resume)
+	if (!part->must_resume || (part->pause->awaits_route && !await_leader(part)))
 		return NULL;
-	if (part->pause->awaits_route)
-		await_leader(part);
 	if (part->whole)
 		resumed = send_resume(&part->console, NULL);
 	for (int i = 0; !part->whole && resumed && i < part->before.count; i++)

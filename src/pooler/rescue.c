@@ -6,7 +6,10 @@
 #include <string.h>
 
 #include "common/clock.h"
+#include "common/signals.h"
+#include "pooler/follow.h"
 #include "pooler/pause.h"
+#include "pooler/route.h"
 
 /* The owner of a pause gets this time beyond its own limits. */
 #define GRACE_US ((HA_PAUSE_ROUTE_S + 2) * HA_SECOND_US)
@@ -48,6 +51,71 @@ send_resume(HaConsole *console, const char *database)
 		(ha_console_command(console, "RESUME", database, HA_CONSOLE_LIMIT_US) || ha_console_was_refused(console));
 }
 
+static bool
+is_ours(const HaPooler *pooler, const HaWatch *watch, const HaPoolerDatabase *database)
+{
+	return pooler->via.port != 0 ? ha_endpoint_equal(&database->server, &pooler->via) :
+								   ha_endpoint_is_member(&database->server, &watch->config);
+}
+
+/*
+ * One database at the leader is proof of the reload. If single databases were paused it has to be one of them, because
+ * others may stay with that member anyway.
+ */
+static bool
+is_repointed(const HaPooler *pooler, const HaWatch *watch, const char *number, const HaPoolerDatabases *databases)
+{
+	HaEndpoint leader = ha_endpoint_of_member(ha_config_member(&watch->config, watch->status.id));
+	bool any_ours = false;
+	bool any_paused = false;
+	bool any_at_leader = false;
+
+	for (int i = 0; i < databases->count; i++)
+	{
+		const HaPoolerDatabase *database = &databases->database[i];
+		bool at_leader = ha_endpoint_equal(&database->server, &leader);
+		bool paused;
+
+		if (!is_ours(pooler, watch, database))
+			continue;
+		paused = database->paused && !is_kept(watch, number, pooler, database->name);
+		if (paused && at_leader)
+			return true;
+		any_ours = true;
+		any_paused |= paused;
+		any_at_leader |= at_leader;
+	}
+	return !any_ours || (any_at_leader && !any_paused);
+}
+
+/*
+ * This function lists the databases when the pooler leads to the leader, or when the usual time for that is over. It
+ * reloads the pooler itself, because one that was silent has missed the reload by its own node.
+ */
+static bool
+await_leader(HaConsole *console, const HaWatch *watch, const char *number, HaPoolerDatabases *databases)
+{
+	const HaMember *leader = ha_config_member(&watch->config, watch->status.id);
+	HaUs until_us = ha_clock_now().mono_us + HA_PAUSE_ROUTE_S * HA_SECOND_US;
+	HaPgTarget probe;
+
+	if (leader == NULL || !ha_watch_is_writable(watch))
+		return ha_console_databases(console, databases);
+	if (console->pooler->via.port != 0)
+	{
+		if (ha_route_prepare(console, &watch->key, leader, &probe))
+			(void) ha_route_await(&probe, until_us, &(HaFault){0});
+		return ha_console_databases(console, databases);
+	}
+	for (bool reloads = false; ha_follow_look(console, reloads, databases); reloads = true)
+	{
+		if (is_repointed(console->pooler, watch, number, databases) || ha_clock_now().mono_us >= until_us ||
+			(reloads && !ha_process_pause(HA_FOLLOW_AGAIN_US)))
+			return true;
+	}
+	return false;
+}
+
 /* The events do not say whether the whole pooler or single databases were paused, so both are resumed. */
 static bool
 resume_pooler(const HaPooler *pooler, const HaWatch *watch, const char *number, HaFault *fault)
@@ -59,15 +127,13 @@ resume_pooler(const HaPooler *pooler, const HaWatch *watch, const char *number, 
 	if (is_kept(watch, number, pooler, HA_PAUSE_WHOLE))
 		return true;
 	ha_console_prepare(&console, pooler);
-	done = ha_console_connect_as_admin(&console) && ha_console_databases(&console, &databases) &&
+	done = ha_console_connect_as_admin(&console) && await_leader(&console, watch, number, &databases) &&
 		send_resume(&console, NULL);
 	for (int i = 0; done && i < databases.count; i++)
 	{
 		const HaPoolerDatabase *database = &databases.database[i];
-		bool ours = pooler->via.port != 0 ? ha_endpoint_equal(&database->server, &pooler->via) :
-											ha_endpoint_is_member(&database->server, &watch->config);
 
-		if (database->paused && ours && !is_kept(watch, number, pooler, database->name))
+		if (database->paused && is_ours(pooler, watch, database) && !is_kept(watch, number, pooler, database->name))
 			done = send_resume(&console, database->name);
 	}
 	*fault = console.fault;

@@ -14,17 +14,37 @@
 /* An election that is older than this is not why the agent has started. */
 #define RECENT_US (60 * HA_SECOND_US)
 
+static bool
+rewrite_file(HaSteeredPooler *steered, const HaPooler *pooler, HaIniRewrite *rewrite, bool *changed, HaFault *fault)
+{
+	rewrite->previous = steered->written;
+	if (!ha_follow_rewrite(pooler, rewrite, changed, fault))
+		return false;
+	steered->written = rewrite->leader;
+	return true;
+}
+
+/* Whoever resumes a silent pooler reloads it, so its file must be ready. Only a file on this machine was written. */
+static void
+point_file_only(HaSteeredPooler *steered, const HaPooler *pooler, const HaWatch *watch)
+{
+	HaIniRewrite rewrite = {&watch->config,
+							.leader = ha_endpoint_of_member(ha_config_member(&watch->config, watch->status.id))};
+
+	if (steered->written.port != 0 && !ha_endpoint_equal(&steered->written, &rewrite.leader))
+		(void) rewrite_file(steered, pooler, &rewrite, &(bool){false}, &(HaFault){0});
+}
+
 /* The console is only asked after a change, because each login is a line in the pooler's log. */
 static bool
 point(HaSteeredPooler *steered, HaConsole *console, const HaWatch *watch)
 {
 	const HaMember *leader = ha_config_member(&watch->config, watch->status.id);
-	HaIniRewrite rewrite = {&watch->config, ha_endpoint_of_member(leader), .previous = steered->written};
+	HaIniRewrite rewrite = {&watch->config, .leader = ha_endpoint_of_member(leader)};
 	bool changed;
 
-	if (!ha_follow_rewrite(console->pooler, &rewrite, &changed, &console->fault))
+	if (!rewrite_file(steered, console->pooler, &rewrite, &changed, &console->fault))
 		return false;
-	steered->written = rewrite.leader;
 	if (!changed && ha_endpoint_equal(&steered->verified, &rewrite.leader))
 		return true;
 	steered->verified.port = 0;
@@ -53,6 +73,8 @@ ha_steer_point(HaSteering *steering, const HaPoolerList *list, const HaWatch *wa
 
 		if (is_new)
 			steered->next_look_us = 0;
+		if (list->pooler[i].via.port == 0 && (skipped >> i & 1) != 0)
+			point_file_only(steered, &list->pooler[i], watch);
 		if (list->pooler[i].via.port != 0 || (skipped >> i & 1) != 0 || ha_clock_now().mono_us < steered->next_look_us)
 			continue;
 		ha_console_prepare(&console, &list->pooler[i]);

@@ -31,8 +31,8 @@ typedef struct HaSteering
 } HaSteering;
 
 /*
- * This function points the poolers with a file on this machine at the leader. It leaves out the positions of the list
- * whose bit is set in `skipped`. It may be called often.
+ * This function points the poolers with a file on this machine at the leader. It leaves out the consoles at the
+ * positions of the list whose bit is set in `skipped`. It may be called often.
  */
 extern void ha_steer_point(HaSteering *steering, const HaPoolerList *list, const HaWatch *watch, uint32_t skipped);
 

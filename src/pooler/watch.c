@@ -47,9 +47,12 @@ ha_watch_member(HaWatch *watch, HaId id)
 	if (!ask_status(watch, id))
 	{
 		HaPlace place = ha_operator_place(member);
+		HaFault fault = {0};
 
 		if (ha_clock_now().mono_us - began_us < ANSWER_US)
-			watch->link[id] = ha_operator_open(&watch->key, &place, ANSWER_US, &(HaFault){0});
+			watch->link[id] = ha_operator_open(&watch->key, &place, ANSWER_US, &fault);
+		if (fault.code == HA_FAULT_KEY_REFUSED)
+			watch->refused_us = ha_clock_now().mono_us;
 		if (!ask_status(watch, id))
 		{
 			/* A silent member must not take most of the time, while one that refuses at once costs nothing. */
@@ -113,6 +116,16 @@ ha_watch_events(HaWatch *watch)
 	return true;
 }
 
+bool
+ha_watch_setting(const HaWatch *watch, char setting[HA_POOLERS_SETTING_SIZE])
+{
+	const HaMember *member = ha_config_member(&watch->config, watch->status.id);
+
+	return member != NULL &&
+		ha_pgconn_value(ha_member_login(&(HaMemberLogin){&watch->key, member, "pg_haops", .limit_us = ANSWER_US}),
+						HA_SQL(HA_POOLERS_SETTING_SQL), setting, HA_POOLERS_SETTING_SIZE, &(HaFault){0});
+}
+
 void
 ha_watch_end_reports(HaWatch *watch)
 {
@@ -136,7 +149,8 @@ report_through(HaWatch *watch, const HaMember *member, const HaEventRecord *even
 {
 	if (member == NULL || (member->flags & HA_MEMBER_DATA) == 0 || ha_clock_now().mono_us < watch->retry_us[member->id])
 		return false;
-	watch->session = ha_pgconn_open(ha_member_login(&(HaMemberLogin){&watch->key, member, "pg_haops", REPORT_US}),
+	watch->session = ha_pgconn_open(ha_member_login(
+										&(HaMemberLogin){&watch->key, member, "pg_haops", .limit_us = REPORT_US}),
 									&(HaFault){0});
 	return send_report(watch, event);
 }

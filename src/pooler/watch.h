@@ -8,6 +8,7 @@
 
 #include "peer/operator.h"
 #include "pgtools/pgconn.h"
+#include "pooler/list.h"
 #include "status/pure/event_catalog.h"
 
 typedef struct HaWatch
@@ -17,6 +18,7 @@ typedef struct HaWatch
 	HaId informant;	 /* This member is asked first. */
 	HaStatus status; /* This is the last answer. */
 	HaUs heard_us;	 /* A member last answered at this time. */
+	HaUs refused_us; /* A member last refused the key at this time. */
 	HaOperator *link[HA_ID_MAX + 1];
 	HaUs retry_us[HA_ID_MAX + 1]; /* A member that has failed is left alone until then. */
 	PGconn *session;			  /* Events are reported through it. */
@@ -40,6 +42,9 @@ extern bool ha_watch_is_writable(const HaWatch *watch);
 
 /* This function fills watch->events from the member that has answered last. */
 extern bool ha_watch_events(HaWatch *watch);
+
+/* This function reads pg_haops.poolers on the member that has answered last. */
+extern bool ha_watch_setting(const HaWatch *watch, char setting[HA_POOLERS_SETTING_SIZE]);
 
 /* This function has some member's server record the event, and returns false if none did. */
 extern bool ha_watch_report(HaWatch *watch, HaEventRecord event);

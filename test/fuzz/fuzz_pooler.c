@@ -22,9 +22,12 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	char *once = ha_ini_rewrite(text, &rewrite);
 	int followers = rewrite.followers;
 	char *twice = ha_ini_rewrite(once, &rewrite);
+	char path[32];
 
 	CHECK(followers > 0 || strcmp(text, once) == 0);
 	CHECK(strcmp(once, twice) == 0);
+	for (const char *at = text; ha_ini_next_include(&at, path, sizeof(path));)
+		CHECK(strchr(path, '\n') == NULL);
 	if (ha_pooler_list_parse(text, &list, &(HaFault){0}))
 	{
 		for (int i = 0; i < list.count; i++)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/status/findings.h"
+#include "pooler/follow.h"
 #include "pooler/hold.h"
 #include "pooler/pause.h"
 #include "pooler/refusal.h"
@@ -26,18 +27,39 @@ check_settings(HaConsole *console, HaFindings *findings)
 						"pooler %s may reject clients for %s seconds after a failover", name, value);
 }
 
+/* Only the pooler's own machine has its files. */
 static void
-check_pooler(HaPausePart *part, const HaMember *leader, HaFindings *findings)
+check_file(HaConsole *console, HaIniRewrite *rewrite, HaFindings *findings)
+{
+	const HaPooler *pooler = console->pooler;
+
+	if (!console->is_local || pooler->via.port != 0 || console->session == NULL)
+		return;
+	if (ha_follow_is_left_out(console))
+		ha_findings_add(findings, HA_FINDING_WARN, HA_FOLLOW_INCLUDE_HINT,
+						"pooler %s does not include file \"%s\", so it will not follow the leader", pooler->name,
+						pooler->value[HA_POOLER_FILE]);
+	if (ha_follow_check(pooler, rewrite, &(HaFault){0}) && rewrite->strays[0] != '\0')
+		ha_findings_add(
+			findings, HA_FINDING_WARN,
+			"set their host and port as pg_haops status shows them for a member, or move them out of that file",
+			"pooler %s has databases that name no member and will not follow the leader: %s in file \"%s\"",
+			pooler->name, rewrite->strays, pooler->value[HA_POOLER_FILE]);
+}
+
+static void
+check_pooler(HaPausePart *part, const HaStatus *leader, HaFindings *findings)
 {
 	const HaPooler *pooler = part->console.pooler;
-	HaEndpoint server = ha_endpoint_of_member(leader);
+	HaEndpoint server = ha_endpoint_of_member(ha_config_member(&leader->config, leader->id));
+	HaFault fault = part->console.fault;
 	int before = findings->count;
 
+	check_file(&part->console, &(HaIniRewrite){&leader->config, .leader = server}, findings);
 	if (part->failed)
 	{
-		ha_findings_add(findings, HA_FINDING_WARN,
-						part->console.fault.hint[0] != '\0' ? part->console.fault.hint : HA_POOLER_LOGIN_HINT,
-						"cannot use pooler %s: %s", pooler->name, part->console.fault.text);
+		ha_findings_add(findings, HA_FINDING_WARN, fault.hint[0] != '\0' ? fault.hint : HA_POOLER_LOGIN_HINT,
+						"cannot use pooler %s: %s", pooler->name, fault.text);
 		return;
 	}
 	if (ha_endpoint_is_loopback(&pooler->console) && !ha_endpoint_is_loopback(&server))
@@ -67,7 +89,7 @@ ha_doctor_poolers(HaReach *reach, const HaStatus *status, HaFindings *findings)
 	ha_watch_begin(&watch, &reach->contact.key, status);
 	(void) ha_pause_open(&pause, &list, &watch);
 	for (int i = 0; i < pause.count; i++)
-		check_pooler(&pause.part[i], ha_config_member(&status->config, status->id), findings);
+		check_pooler(&pause.part[i], status, findings);
 	ha_pause_close(&pause);
 	ha_key_wipe(&watch.key);
 }

@@ -152,7 +152,10 @@ for my $victim ('agent', 'server', 'machine')
 		undef $session;
 		write_through($_) for @poolers;
 		await_event(qr/did not end as planned/, $overdue) if $victim ne 'server';
-		is($mixed->database('manual')->{paused} . $mixed->database('Shop-2.a')->{paused}, '10', 'only our pause has ended');
+
+		# An agent that is started again pauses once more for the same switchover.
+		$c->until_true(sub { $mixed->database('Shop-2.a')->{paused} eq '0' }, 'our pause has ended');
+		is($mixed->database('manual')->{paused}, 1, 'only our pause has ended');
 		$c->start($old);
 		settle();
 	};

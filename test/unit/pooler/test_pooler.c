@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <cmocka.h>
@@ -80,13 +81,41 @@ test_rewrite(void **unused)
 	}
 }
 
+static void
+test_strays(void **unused)
+{
+	HaIniRewrite rewrite = {&(HaConfig){0}, .leader = {"n2", 5433}, .previous = {"n1", 5432}};
+	char many[1024] = "";
+
+	(void) unused;
+	free(ha_ini_rewrite("a = host=n1\n;b = host=x\n\n'商 店' = host=/tmp\nd = dbname=d\n[users]\nu = a=b\n", &rewrite));
+	assert_string_equal(rewrite.strays, "\"商 店\", \"d\"");
+	for (size_t i = 0; i < 100; i++)
+		snprintf(many + 6 * i, sizeof(many) - 6 * i, "a=b=c\n");
+	free(ha_ini_rewrite(many, &rewrite));
+	assert_string_equal(strrchr(rewrite.strays, '"'), "\", ...");
+}
+
+static void
+test_includes(void **unused)
+{
+	const char *at = ";%include /no\n%includes /no\n  %include\t/a b.ini \r\nx = host=y\n%include c";
+	char path[16];
+
+	(void) unused;
+	assert_true(ha_ini_next_include(&at, path, sizeof(path)));
+	assert_string_equal(path, "/a b.ini");
+	assert_true(ha_ini_next_include(&at, path, sizeof(path)));
+	assert_string_equal(path, "c");
+	assert_false(ha_ini_next_include(&at, path, sizeof(path)));
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_list),
-		cmocka_unit_test(test_bad_list),
-		cmocka_unit_test(test_rewrite),
+		cmocka_unit_test(test_list),   cmocka_unit_test(test_bad_list), cmocka_unit_test(test_rewrite),
+		cmocka_unit_test(test_strays), cmocka_unit_test(test_includes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
