@@ -26,7 +26,8 @@ subtest 'from a running leader' => sub {
 
 	$cluster->upgrade_ok('n2', 18);
 	like($cluster->command('n3', qw(upgrade --go-back)), qr/^1 Going back loses .* of WAL/, 'it says what it loses');
-	is($cluster->sql('n1', q{SELECT lag_bytes FROM haops.cluster WHERE member = 'n3'}), '', 'the way back shows no lag');
+	is($cluster->sql('n1', q{SELECT lag_bytes FROM haops.cluster WHERE member = 'n3'}), '',
+		'the way back shows no lag');
 	like($cluster->go_back('n2'), qr/^1 .*does not have an earlier version/s, 'an upgraded node is no way back');
 	like($cluster->command('n1', qw(switchover --to n3)), qr/^1/, 'a switchover does not go back');
 
