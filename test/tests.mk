@@ -94,7 +94,7 @@ $(UNIT_PROGRAMS): %: %.o $(UNIT_SUPPORT_OBJS) build/asan/libhaops.a
 
 # The source that this test includes starts servers through their services.
 build/asan/unit/cli/test_launch: $(addprefix build/asan/cli/,command.o service/server.o service/unit.o \
-	service/unit_text.o)
+	service/unit_programs.o service/unit_rename.o service/unit_text.o)
 
 unit-programs: $(UNIT_PROGRAMS)
 check-unit: unit-programs

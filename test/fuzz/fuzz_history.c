@@ -56,6 +56,8 @@ compare_anything(HaReader *reader)
 			abort();
 	}
 	found = ha_history_compare(&own, lsn, 0, 0, &own);
+	if (held == own.entry && ha_history_generation(&own) != 0)
+		held = NULL; /* The root of a generation holds no WAL. */
 	CHECK(found.lineage == (held != NULL ? HA_LINEAGE_STREAM : HA_LINEAGE_CLONE));
 }
 

@@ -210,8 +210,10 @@ has_stopped_for_upgrade(const Context *c, HaId leader)
 {
 	bool stopped = false;
 
-	for (const HaEventRecord *event = c->input->log.record; event < c->input->log.record + c->input->log.count; event++)
+	for (uint32_t i = 0; i < c->input->log.count; i++)
 	{
+		const HaEventRecord *event = &c->input->log.record[i];
+
 		if (event->code == HA_EV_MAJOR_BEGINS || event->code == HA_EV_OPENED || event->code == HA_EV_RESUMED)
 			stopped = event->code == HA_EV_MAJOR_BEGINS && event->key.origin == leader;
 	}

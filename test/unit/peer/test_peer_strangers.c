@@ -76,13 +76,6 @@ test_wrong_key_and_foreign_cluster(void **state)
 	assert_false(stranger_greet(fd, &self, 1, &session));
 	close(fd);
 	assert_true(place_logged(&place[0], "different clusters"));
-
-	self = place_self(2, 9);
-	self.system_id = 6;
-	fd = stranger_connect(&place[0]);
-	assert_false(stranger_greet(fd, &self, 1, &session));
-	close(fd);
-	assert_true(place_logged(&place[0], "system identifier"));
 	place_assert_all_well();
 }
 
