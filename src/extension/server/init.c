@@ -77,14 +77,11 @@ PG_MODULE_MAGIC;
 extern PGDLLEXPORT void _PG_init(void);
 
 static const HaShmemPart *const shmem_parts[] = {
-	&ha_runtime_shmem_part,		&ha_fence_shmem_part,
-	&ha_replication_shmem_part, &ha_settings_shmem_part,
-	&ha_jobs_shmem_part,		&ha_web_shmem_part,
-	&ha_rejoin_shmem_part,		&ha_cluster_shmem_part,
-	&ha_notify_shmem_part,		&ha_inspect_shmem_part,
-	&ha_recorder_shmem_part,	&ha_inbox_shmem_part,
-	&ha_alerts_shmem_part,		&ha_pooler_shmem_part,
-	NULL,
+	&ha_runtime_shmem_part,	 &ha_fence_shmem_part,	  &ha_replication_shmem_part,
+	&ha_settings_shmem_part, &ha_jobs_shmem_part,	  &ha_web_shmem_part,
+	&ha_rejoin_shmem_part,	 &ha_cluster_shmem_part,  &ha_notify_shmem_part,
+	&ha_inspect_shmem_part,	 &ha_recorder_shmem_part, &ha_inbox_shmem_part,
+	&ha_alerts_shmem_part,	 &ha_pooler_shmem_part,	  NULL,
 };
 
 static const HaWalSubject *const wal_subjects[] = {

@@ -475,7 +475,8 @@
 	  "连接池的第 %1 号暂停现已在 %2 上结束") \
 	X(POOLER_BUSY, HA_EVENT_KIND_SERVER, WARNING, "pooler $1 still had open transactions after #2 s, which may fail", \
 	  "连接池 %1 在 %2 秒后仍有未结束的事务，这些事务可能失败") \
-	X(POOLER_FAILED, HA_EVENT_KIND_SERVER, WARNING, "pooler $1 has failed: %2", "连接池 %1 出现故障：%2", .sent = true) \
+	X(POOLER_FAILED, HA_EVENT_KIND_SERVER, WARNING, "pooler $1 has failed: %2", "连接池 %1 出现故障：%2", \
+	  .sent = true) \
 	X(POOLER_REFUSED, HA_EVENT_KIND_SERVER, WARNING, "pooler $1 has prevented a switchover: %2", \
 	  "连接池 %1 阻止了主备切换：%2") \
 	X(POOLER_FOLLOWS, HA_EVENT_KIND_SERVER, INFO, "pooler $1 now points at $2", "连接池 %1 现已指向 %2") \

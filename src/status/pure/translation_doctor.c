@@ -202,8 +202,10 @@ const HaTranslation ha_translations_doctor[] = {
 	{"set host and port of its databases to those of a member, as pg_haops status shows them",
 	 "请将其数据库的 host 和 port 设为某个成员的地址，写法与 pg_haops status 一致"},
 	{"let the server's user read and write that file", "请允许服务器的用户读写该文件"},
-	{"the pooler does not use file \"%s\" after a reload; see its log", "重新加载后连接池仍未使用文件 \"%1\"；请查看其日志"},
+	{"the pooler does not use file \"%s\" after a reload; see its log",
+	 "重新加载后连接池仍未使用文件 \"%1\"；请查看其日志"},
 	{"%s did not lead to the leader in time: %s", "%1 未能及时指向主库：%2"},
-	{"it was not pointed at the new leader; is its node's server running?", "它未被指向新主库；其节点的服务器是否在运行？"},
+	{"it was not pointed at the new leader; is its node's server running?",
+	 "它未被指向新主库；其节点的服务器是否在运行？"},
 	{NULL, NULL},
 };

@@ -228,8 +228,7 @@ const HaTranslation ha_translations_member[] = {
 	{"%sthe leader changed during the copy", "%1拷贝期间主库已变更"},
 	{"the copy failed: pg_basebackup %s", "拷贝失败：pg_basebackup %1"},
 	{"could not copy WAL from %s: ", "无法从 %1 拷贝 WAL："},
-	{"the copy has a different database system identifier than the leader",
-	 "拷贝所得数据的数据库系统标识符与主库不同"},
+	{"the copy has a different database system identifier than the leader", "拷贝所得数据的数据库系统标识符与主库不同"},
 
 	/* These reasons keep a standby's copy of a replication slot from following the leader. */
 	{"this standby has its own slot with the same name", "本备库已有自己创建的同名复制槽"},

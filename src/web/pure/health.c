@@ -187,8 +187,8 @@ what_it_is(const HaSnapshot *snapshot, const HaHealthQuery *query, int64_t limit
 	 * whose logins do not work shows none. */
 	if (status->pg.state != HA_PG_STANDBY || status->role == HA_ROLE_REJOINING || status->role == HA_ROLE_HELD ||
 		(status->pg.told_blocks & (HA_BLOCKS_CLONE | HA_BLOCK_LOGINS_FAIL | HA_BLOCK_LOGINS_HANG)) != 0 ||
-		(status->pg.blocks & HA_BLOCK_OTHER_GENERATION) != 0 ||
-		snapshot->no_readers || (limit_bytes >= 0 && !is_within(snapshot, query->received, limit_bytes)))
+		(status->pg.blocks & HA_BLOCK_OTHER_GENERATION) != 0 || snapshot->no_readers ||
+		(limit_bytes >= 0 && !is_within(snapshot, query->received, limit_bytes)))
 		return is;
 	if (query->replication_state != NULL && !(streams && strcmp(query->replication_state, "streaming") == 0))
 		return is;
