@@ -170,6 +170,16 @@ begin(HaMajor *major, HaFault *fault)
 	return major->dry_run || ha_major_begin(major, HA_MAJOR_COPYING, fault);
 }
 
+static bool
+is_copy_over_for_leader(HaMajor *major)
+{
+	const HaSummary *summary = NULL;
+
+	if (ha_major_find_leader(major, &(HaFault){0}))
+		summary = ha_status_summary(&major->leader, major->reach->hard.id);
+	return summary != NULL && (summary->blocks & (HA_BLOCK_BEING_COPIED | HA_BLOCK_INCONSISTENT)) == 0;
+}
+
 /* The leader still has the deputy's last answer, by which this node has joined already. */
 static bool
 await_server(HaMajor *major, HaFault *fault)
@@ -184,7 +194,7 @@ await_server(HaMajor *major, HaFault *fault)
 		if (!ha_launch_await(&major->local, &reach->contact, self->id, false, major->wait_us, fault))
 			return false;
 		if (ha_contact_member(&reach->contact, self, &own, HA_CONTACT_ONE_US, &(HaFault){0}) &&
-			own.pg.state == HA_PG_STANDBY && own.pg.receiver_running)
+			own.pg.state == HA_PG_STANDBY && own.pg.receiver_running && is_copy_over_for_leader(major))
 			return true;
 	} while (ha_clock_now().mono_us < until_us && ha_process_pause(POLL_US));
 	return ha_fault(fault, "check the server log, and run pg_haops status",
