@@ -162,7 +162,6 @@ ha_session_confirm(HaSession *session, const HaSelf *self, const uint8_t *bytes,
 		return HA_FRAME_REFUSED_VERSION;
 	session->version = reply.version;
 	session->cluster = head.cluster;
-	session->system_id = head.system_id;
 	session->other = head.from;
 	return HA_FRAME_OK;
 }
@@ -210,7 +209,6 @@ ha_session_accept(HaSession *session, const HaSelf *self, const uint8_t *bytes, 
 	if (!ha_reader_done(&body))
 		return HA_FRAME_BAD_BODY;
 	session->other = head.from;
-	session->system_id = head.system_id;
 	session->witness = !uuid_zero(head.from.id == 0 ? &head.from.incarnation : &self->witness[head.from.id]);
 	if (his_key(session, self, ha_tls_proves) == HA_SESSION_KEY_NONE)
 		return HA_FRAME_REFUSED_KEY;

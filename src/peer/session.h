@@ -33,11 +33,10 @@ typedef struct HaSelf
 typedef struct HaSession
 {
 	HaTls *tls;
-	HaId called;		/* initiator: whom, 0 = whoever listens */
-	bool witness;		/* the other end has no more than a witness's key, whatever becomes of that member */
-	uint16_t version;	/* HA_FRAME_VERSION_HELLO until both have agreed on one */
-	HaUuid cluster;		/* that both agreed on; an operator learns it here */
-	uint64_t system_id; /* the other end's */
+	HaId called;	  /* initiator: whom, 0 = whoever listens */
+	bool witness;	  /* the other end has no more than a witness's key, whatever becomes of that member */
+	uint16_t version; /* HA_FRAME_VERSION_HELLO until both have agreed on one */
+	HaUuid cluster;	  /* that both agreed on; an operator learns it here */
 	HaIdentity self;
 	HaIdentity other;
 	uint64_t self_system_id;

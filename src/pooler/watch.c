@@ -9,7 +9,7 @@
 
 #define ANSWER_US (1000 * HA_US_PER_MS)
 #define REPORT_US (2000 * HA_US_PER_MS)
-#define REPORT_SQL "DO LANGUAGE pg_haops_pooler_event $1"
+#define REPORT_SQL "DO LANGUAGE pg_haops_event $1"
 
 void
 ha_watch_begin(HaWatch *watch, const HaKey *key, const HaStatus *status)

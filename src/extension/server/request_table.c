@@ -7,13 +7,13 @@
 
 #include "cluster/server/guc_hooks.h"
 #include "cluster/server/planned_stop.h"
+#include "cluster/server/reported_event.h"
 #include "commands/defrem.h"
 #include "libpq/libpq-be.h"
 #include "notify/pure/channel_admin.h"
 #include "notify/server/channel_admin.h"
 #include "pgtools/login.h"
 #include "pgtools/schema.h"
-#include "pooler/server/agent_process.h"
 #include "settings/server/auth_files.h"
 #include "settings/server/ledger_record.h"
 #include "settings/server/logins.h"
@@ -66,7 +66,7 @@ static const Request requests[] = {
 	{"pg_haops_store", MEMBERS, .carry_out = ha_ledger_store},
 	{"pg_haops_try_rules", MEMBERS, .carry_out = ha_auth_files_try},
 	{"pg_haops_stop", MEMBERS, .carry_out = ha_planned_stop_carry_out},
-	{"pg_haops_pooler_event", MEMBERS, .carry_out = ha_agent_process_record_event},
+	{"pg_haops_event", MEMBERS, .carry_out = ha_reported_event_record},
 	{HA_SCHEMA_CHECK, MEMBERS, .carry_out = ha_extension_update_check},
 	{HA_SCHEMA_UPDATE, MEMBERS, .carry_out = ha_extension_update_update},
 	{HA_SCHEMA_INSTALL, MEMBERS, .carry_out = ha_extension_update_create},

@@ -13,7 +13,6 @@
 #include "pooler/server/shmem.h"
 #include "runtime/server/guc.h"
 #include "runtime/server/workers.h"
-#include "status/pure/event_decode.h"
 #include "utils/guc.h"
 
 #define REST_MS 1000
@@ -59,19 +58,6 @@ ha_agent_process_define(void)
 							   "PgBouncers that are paused for a switchover and that follow the leader.",
 							   "A list of entries such as host=10.0.0.1 user=admin file=/path/leader.ini.", &setting,
 							   "", PGC_SIGHUP, 0, check_poolers, NULL, NULL);
-}
-
-void
-ha_agent_process_record_event(const char *text)
-{
-	HaEventRecord event = ha_event_from_text(HA_EVENT_KIND_SERVER, HA_SEVERITY_INFO, text);
-
-	if ((event.code < HA_EV_POOLERS_PAUSING || event.code > HA_EV_POOLER_FOLLOWS) && event.code != HA_EV_MAJOR_BEGINS &&
-		event.code != HA_EV_MAJOR_WENT_BACK)
-		ereport(ERROR, errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("this text is not an event of a pooler"));
-	event.severity = ha_event_type(event.code)->severity;
-	if (!ha_shmem_say(event))
-		ereport(ERROR, errcode(ERRCODE_OBJECT_IN_USE), errmsg("the queue of events is full"));
 }
 
 static void

@@ -14,7 +14,4 @@ extern void ha_agent_process_define(void);
  */
 extern int ha_agent_process_serve(HaNow now);
 
-/* This function carries out the order by which an agent on any machine records an event, given in its stored form. */
-extern void ha_agent_process_record_event(const char *text);
-
 #endif

@@ -63,6 +63,7 @@ typedef struct HaEventType
 	uint32_t explains; /* the blocks of its member whose cause it names */
 	bool restarts;	   /* its member is about to restart */
 	bool of_disk;	   /* Argument 1 is a path. An INFO event of this sort ends the others about the same path. */
+	bool reported;	   /* A program outside the server may have a member record it. */
 	HaEventDuration lasts;
 	HaEventCode ended_by;				  /* a later event of the same member */
 	const char *title[HA_LANGUAGE_COUNT]; /* for its card, as in notify/pure/card_event.c; NULL = general words */

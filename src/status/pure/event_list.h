@@ -456,32 +456,33 @@
 	  "改用 PostgreSQL %3|，发起方：%1，时间 %2，当时本节点已停止") \
 	X(POOLERS_PAUSING, HA_EVENT_KIND_SERVER, INFO, \
 	  "pause #1 of the poolers begins for a switchover, for at most #2 s", \
-	  "连接池的第 %1 号暂停因主备切换而开始，最长 %2 秒") \
+	  "连接池的第 %1 号暂停因主备切换而开始，最长 %2 秒", .reported = true) \
 	X(POOLERS_HOLDING, HA_EVENT_KIND_SERVER, INFO, "pause #1 of the poolers begins for maintenance, for at most #2 s", \
-	  "连接池的第 %1 号暂停因维护而开始，最长 %2 秒") \
+	  "连接池的第 %1 号暂停因维护而开始，最长 %2 秒", .reported = true) \
 	X(POOLERS_RESUMED, HA_EVENT_KIND_SERVER, INFO, "pause #1 of the poolers has ended after #2 ms", \
-	  "连接池的第 %1 号暂停已在 %2 毫秒后结束") \
+	  "连接池的第 %1 号暂停已在 %2 毫秒后结束", .reported = true) \
 	X(POOLERS_OVERDUE, HA_EVENT_KIND_SERVER, WARNING, \
 	  "pause #1 of the poolers did not end as planned, so they were resumed", \
-	  "连接池的第 %1 号暂停未按计划结束，已将其恢复", .sent = true) \
+	  "连接池的第 %1 号暂停未按计划结束，已将其恢复", .sent = true, .reported = true) \
 	X(POOLERS_NOT_PAUSED, HA_EVENT_KIND_SERVER, WARNING, \
 	  "the poolers were not paused within #1 s, so the switchover continues without a pause", \
-	  "连接池未能在 %1 秒内暂停，主备切换将在不暂停的情况下继续", .sent = true) \
+	  "连接池未能在 %1 秒内暂停，主备切换将在不暂停的情况下继续", .sent = true, .reported = true) \
 	X(POOLER_KEPT, HA_EVENT_KIND_SERVER, INFO, "pause #1 of the poolers keeps an earlier pause on $2: %3", \
-	  "连接池的第 %1 号暂停保留 %2 上已有的暂停：%3") \
+	  "连接池的第 %1 号暂停保留 %2 上已有的暂停：%3", .reported = true) \
 	X(POOLER_LEFT_PAUSED, HA_EVENT_KIND_SERVER, WARNING, "pause #1 of the poolers could not be ended on $2 yet: %3", \
-	  "连接池的第 %1 号暂停暂时无法在 %2 上结束：%3", .sent = true) \
+	  "连接池的第 %1 号暂停暂时无法在 %2 上结束：%3", .sent = true, .reported = true) \
 	X(POOLER_RESUMED, HA_EVENT_KIND_SERVER, INFO, "pause #1 of the poolers is now over on $2 too", \
-	  "连接池的第 %1 号暂停现已在 %2 上结束") \
+	  "连接池的第 %1 号暂停现已在 %2 上结束", .reported = true) \
 	X(POOLER_BUSY, HA_EVENT_KIND_SERVER, WARNING, "pooler $1 still had open transactions after #2 s, which may fail", \
-	  "连接池 %1 在 %2 秒后仍有未结束的事务，这些事务可能失败") \
+	  "连接池 %1 在 %2 秒后仍有未结束的事务，这些事务可能失败", .reported = true) \
 	X(POOLER_FAILED, HA_EVENT_KIND_SERVER, WARNING, "pooler $1 has failed: %2", "连接池 %1 出现故障：%2", \
-	  .sent = true) \
+	  .sent = true, .reported = true) \
 	X(POOLER_REFUSED, HA_EVENT_KIND_SERVER, WARNING, "pooler $1 has prevented a switchover: %2", \
-	  "连接池 %1 阻止了主备切换：%2") \
-	X(POOLER_FOLLOWS, HA_EVENT_KIND_SERVER, INFO, "pooler $1 now points at $2", "连接池 %1 现已指向 %2") \
+	  "连接池 %1 阻止了主备切换：%2", .reported = true) \
+	X(POOLER_FOLLOWS, HA_EVENT_KIND_SERVER, INFO, "pooler $1 now points at $2", "连接池 %1 现已指向 %2", \
+	  .reported = true) \
 	X(MAJOR_BEGINS, HA_EVENT_KIND_SERVER, WARNING, "this leader stops for an upgrade to PostgreSQL #1", \
-	  "本主库将停止，以升级到 PostgreSQL %1", .sent = true, \
+	  "本主库将停止，以升级到 PostgreSQL %1", .sent = true, .reported = true, \
 	  .title = {"%o stops for a planned major upgrade", "%o 因计划内的主版本升级而停止"}, \
 	  .advice = {"There is no leader, and failover is paused, until pg_upgrade has ended. If the command was " \
 				 "interrupted, run pg_haops upgrade --major on that node again.", \
@@ -489,7 +490,7 @@
 				 "pg_haops upgrade --major。"}) \
 	X(MAJOR_WENT_BACK, HA_EVENT_KIND_SERVER, WARNING, \
 	  "the cluster has gone back to PostgreSQL #1 on this member, without the writes since the upgrade", \
-	  "集群已在本节点回退到 PostgreSQL %1，升级之后的写入已丢失", .sent = true, \
+	  "集群已在本节点回退到 PostgreSQL %1，升级之后的写入已丢失", .sent = true, .reported = true, \
 	  .title = {"the cluster has gone back to the previous major version on %o", "集群已在 %o 上回退到上一个主版本"}, \
 	  .advice = {"Copy the rows that you need from an upgraded node. Then run pg_haops upgrade --major there with " \
 				 "the old programs.", \

@@ -144,7 +144,6 @@ test_an_operator_learns_the_cluster(void **state)
 	assert_int_equal(greet(0), HA_FRAME_OK);
 	assert_true(ha_uuid_equal(&i.session.cluster, &a.self.cluster));
 	assert_int_equal(i.session.other.id, 2);
-	assert_int_equal(i.session.system_id, 5);
 
 	/* A member may not leave the cluster open. */
 	i.self.identity = sample_self(1).identity;
