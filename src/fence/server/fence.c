@@ -56,11 +56,11 @@ static struct
 	bool synchronous;			/* it was admitted in synchronous mode */
 	bool synchronous_raised;
 	int synchronous_saved;
-	bool cancel_ignored;
+	volatile sig_atomic_t cancel_ignored;
 	volatile sig_atomic_t cancel_came;
 } current;
 
-static struct sigaction cancel_saved; /* while current.cancel_ignored */
+static struct sigaction cancel_saved; /* on_cancel() wraps this handler, which is PostgreSQL's. */
 
 static bool keeps_records = false; /* see ha_fence_keeps_records() */
 static ProcessUtility_hook_type prev_process_utility_hook = NULL;
@@ -130,9 +130,33 @@ set_synchronous_commit(int level)
 }
 
 static void
-note_cancel(int number)
+on_cancel(int number, siginfo_t *info, void *context)
 {
-	current.cancel_came = true;
+	if (current.cancel_ignored)
+		current.cancel_came = true;
+	else
+		ha_call_handler(&cancel_saved, number, info, context);
+}
+
+/*
+ * The wrapper is installed once for a process, so that a commit makes no system call for it. A process that has no
+ * handler cannot be cancelled, and needs no wrapper.
+ */
+static void
+ignore_cancel(void)
+{
+	static bool wrapped = false;
+
+	if (!wrapped && sigaction(SIGINT, NULL, &cancel_saved) == 0 && cancel_saved.sa_handler != SIG_IGN &&
+		cancel_saved.sa_handler != SIG_DFL)
+	{
+		struct sigaction action = cancel_saved;
+
+		action.sa_sigaction = on_cancel;
+		action.sa_flags |= SA_SIGINFO;
+		wrapped = sigaction(SIGINT, &action, NULL) == 0;
+	}
+	current.cancel_ignored = true;
 }
 
 /*
@@ -151,11 +175,7 @@ harden(const HaGate *gate)
 	}
 	if (ha_gate_waits(gate))
 	{
-		struct sigaction ignore = {.sa_handler = note_cancel, .sa_flags = SA_RESTART};
-
-		sigemptyset(&ignore.sa_mask);
-		if (sigaction(SIGINT, &ignore, &cancel_saved) == 0)
-			current.cancel_ignored = true;
+		ignore_cancel();
 		if (!current.irrevocable)
 			CHECK_FOR_INTERRUPTS();
 	}
@@ -166,8 +186,7 @@ soften(void)
 {
 	if (current.synchronous_raised)
 		set_synchronous_commit(current.synchronous_saved);
-	if (current.cancel_ignored)
-		sigaction(SIGINT, &cancel_saved, NULL);
+	current.cancel_ignored = false;
 	if (current.cancel_came && SPI_inside_nonatomic_context())
 		raise(SIGINT); /* a procedure goes on after its COMMIT, and can be cancelled there */
 }

@@ -81,6 +81,11 @@ $client->{run}->finish;
 is($client->{out}, "INSERT 0 1\n", 'E14: acknowledged with the quorum');
 is($client->{err}, '', 'E14: without a warning');
 
+$client = client('BEGIN; CREATE TABLE cancelled (); COMMIT;'
+	  . ' SELECT pg_cancel_backend(pg_backend_pid()), pg_sleep(30)');
+$client->{run}->finish;
+like($client->{err}, qr/canceling statement due to user request/, 'after a commit, the session can be cancelled again');
+
 # E6, E5: SIGTERM
 @frozen = freeze_receivers();
 $client = client('INSERT INTO t VALUES (2)');
