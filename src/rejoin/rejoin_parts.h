@@ -27,6 +27,7 @@ typedef struct HaRejoin
 	bool halted; /* it crashed as a standby, and was stopped before it had replayed all of its WAL */
 	bool marked;
 	HaMarker marker;
+	HaLsn fork; /* The WAL leaves the source's here. It is 0 until this process has compared the two. */
 	char work[PATH_MAX];
 	char clone[PATH_MAX];
 	char common_wal[PATH_MAX];

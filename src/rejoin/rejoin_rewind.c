@@ -181,6 +181,7 @@ prepare_again(HaRejoin *r, const HaRewind *rewind)
 								"member's WAL than the previous source had",
 								rewind->leader->name);
 	r->marker.checkpoint = divergence.checkpoint;
+	r->fork = divergence.fork;
 	return would_repair(r, r->work, &divergence);
 }
 
@@ -286,7 +287,7 @@ rewind_once(HaRejoin *r)
 		!ha_common_wal_restore(&common, r->fault) || (!prepared && !prepare_again(r, &rewind)) || !ask_source(r, &from))
 		return false;
 	common.segment_bytes = r->control.segment_bytes;
-	ha_common_wal_keep(&common, &r->leader.config.history, r->marker.checkpoint);
+	ha_common_wal_keep(&common, &r->leader.config.history, r->fork != 0 ? r->fork : r->marker.checkpoint);
 	rewind.has_wal_from = common.from;
 	rewind.has_wal_until = common.until;
 	r->marker.tries++;
@@ -424,6 +425,7 @@ keep_diverged(HaRejoin *r, const HaDivergence *d)
 	ha_rejoin_report_lost(r, &lost);
 	ha_archived_keep_pending(r->local, d->fork, r->control.segment_bytes);
 	r->marker.checkpoint = d->checkpoint;
+	r->fork = d->fork;
 	return ha_lengths_keep(r->local->state, r->local->data, r->fault);
 }
 

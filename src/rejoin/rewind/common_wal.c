@@ -30,11 +30,11 @@ keep_one(const HaCommonWal *wal, const char *pg_wal, const HaHistory *history, H
 }
 
 void
-ha_common_wal_keep(HaCommonWal *wal, const HaHistory *history, HaLsn checkpoint)
+ha_common_wal_keep(HaCommonWal *wal, const HaHistory *history, HaLsn common_end)
 {
 	char pg_wal[PATH_MAX];
 	char above[PATH_MAX];
-	HaLsn until = checkpoint - checkpoint % wal->segment_bytes;
+	HaLsn until = common_end - common_end % wal->segment_bytes;
 	HaLsn from = until;
 
 	wal->from = wal->until = 0;

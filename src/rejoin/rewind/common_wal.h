@@ -22,10 +22,10 @@ typedef struct HaCommonWal
 } HaCommonWal;
 
 /*
- * Sets the segments aside that precede the one of the last common checkpoint without a gap, durably; sets `from` and
- * `until`. It can't fail: what is not set aside is copied.
+ * Sets the segments aside that precede the one of `common_end` without a gap, durably; sets `from` and `until`. The
+ * member's WAL must equal the leader's up to there. It can't fail: what is not set aside is copied.
  */
-extern void ha_common_wal_keep(HaCommonWal *wal, const HaHistory *history, HaLsn checkpoint);
+extern void ha_common_wal_keep(HaCommonWal *wal, const HaHistory *history, HaLsn common_end);
 
 /* Puts back whatever is aside, durably, also after a crash. */
 extern bool ha_common_wal_restore(const HaCommonWal *wal, HaFault *fault);

@@ -18,7 +18,7 @@ sub cut_off
 
 	$cluster->replace_program('pg_rewind', <<~"END");
 		[[ "\$*" = *--dry-run* ]] && { "\$real" "\$@" --debug &>$done.dry; exec "\$real" "\$@"; }
-		if [ $when = before ]; then sed -i s/tries=1/tries=0/ $marker; else "\$real" "\$@"; fi
+		if [ $when = before ]; then sed -i s/tries=1/tries=0/ $marker; else "\$real" "\$@" --debug &>$done.real; fi
 		touch $done
 		kill -KILL \$PPID
 		END
@@ -39,7 +39,9 @@ for my $when (@{ HaOps::amount(['after'], [qw(before after)]) })
 
 	$cluster->until_streaming($new, $old);
 	my @common = map { $cluster->sql($old, $segment) } 1 .. 3;
-	$cluster->sql($old, $_) for 'CHECKPOINT', 'UPDATE t SET i = 2';
+	$cluster->sql($old, 'CHECKPOINT');
+	push @common, map { $cluster->sql($old, $segment) } 1 .. 2;
+	$cluster->sql($old, 'UPDATE t SET i = 2');
 	$cluster->until_true(sub { $cluster->sql($new, 'SELECT min(i) FROM t') == 2 }, 'the standby has it all');
 
 	# The member's own files are known by their time. It lacks the first one.
@@ -59,6 +61,8 @@ for my $when (@{ HaOps::amount(['after'], [qw(before after)]) })
 	$cluster->until_streaming($old, $new);
 
 	is((stat wal($old, $_))[9], 1, "cut off $when: $_ is still the member's own") for @common[ 1, 2 ];
+	is(`grep -c 'pg_wal/$_ (COPY)' @{[ $cluster->dir ]}/$when.real` + 0, 0, "nor is $_ copied, after the checkpoint")
+	  for $when eq 'after' ? @common[ 3, 4 ] : ();
 	is(system('cmp', wal($old, $common[0]), wal($new, $common[0])), 0, 'what it lacked is copied');
 	ok(!-e wal($old, $recycled), 'a file without WAL is not');
 	is((stat wal($old, $common[1]))[3], 1, 'nothing is left aside');
