@@ -371,6 +371,12 @@ sub processes
 # Faults
 #
 
+sub switch_over
+{
+	my ($self, $leader) = @_;
+	return $self->program($leader, 'switchover', '--data', $leader->{dir});
+}
+
 sub kill_postmaster
 {
 	my ($self, $node) = @_;

@@ -8,10 +8,13 @@ use strict;
 use warnings;
 use parent 'Bench';
 use Bench qw(wait_for);
+use HTTP::Tiny;
 
 sub build
 {
 	my ($self) = @_;
+
+	$self->make_namespaces if $self->{namespaces};
 	my $hosts = $self->start_etcd =~ s{http://}{}gr;
 	my $sync = $self->{mode} eq 'sync' ? 'true' : 'false';
 
@@ -22,6 +25,7 @@ sub build
 {scope: bench, name: $node->{name}, restapi: {listen: '$api', connect_address: '$api'},
  etcd3: {hosts: '$hosts'}, watchdog: {mode: 'off'},
  bootstrap: {initdb: [data-checksums, {auth: trust}],
+  pg_hba: [host all postgres samenet trust, host replication postgres samenet trust],
   dcs: {ttl: 20, loop_wait: 1, retry_timeout: 3, master_start_timeout: 0, synchronous_mode: $sync,
    postgresql: {use_pg_rewind: true}}},
  postgresql: {listen: '$address', connect_address: '$address', data_dir: '$node->{dir}', bin_dir: '$self->{bin}',
@@ -36,6 +40,16 @@ YAML
 		$node->{pid} = $self->spawn($node, qw(tini -s -p SIGKILL -- patroni), "$node->{dir}.yml");
 		wait_for("$node->{name} to start", 120, sub { eval { $self->sql($node, 'SELECT 1') } });
 	}
+	return;
+}
+
+sub switch_over
+{
+	my ($self, $leader) = @_;
+	my $answer = HTTP::Tiny->new(no_proxy => $leader->{host})
+	  ->post("http://$leader->{host}:$leader->{peer_port}/switchover", { content => qq({"leader": "$leader->{name}"}) });
+
+	die "bench: Patroni refused the switchover: $answer->{content}\n" if !$answer->{success};
 	return;
 }
 

@@ -33,12 +33,13 @@ my @others = (grep({ $_ ne 'none' } split(/,/, $option{compare} // ($with_etcd ?
 my @kinds = ($option{client} // '') eq 'all' ? @Clients::KINDS : split(/,/, $option{client} // '');
 my $fault = $option{fault} // '';
 my %ends_itself = map { $_ => 1 } qw(kill host switchover rolling);	# nothing has to be undone later
+my %faults_of = (bare => qr/^kill$/, patroni => qr/^(?:kill|partition|switchover)$/);
 die "usage: see bench/failover\n"
 	if $fault !~ /^(?:kill|host|power|switchover|rolling|freeze|partition|stop)$/ || $option{mode} !~ /^a?sync$/ ||
 	($option{pooler} && ($option{pooler} !~ /^(?:pgbouncer|haproxy)$/ || $fault eq 'partition' || @others || @kinds)) ||
 	$option{topology} !~ /^(?:3|2w)$/ || $option{runs} < 1 || @ARGV ||
 	$option{consensus} !~ /^(?:builtin|etcd)$/ || (@others && (@kinds || $option{'load-mb'})) ||
-	grep({ !/^(?:witness|plain|[0-9a-f]{8})$/ && !(/^(?:bare|patroni)$/ && $fault eq 'kill') } @others) ||
+	grep({ !/^(?:witness|plain|[0-9a-f]{8})$/ && $fault !~ ($faults_of{$_} // qr/(?!)/) } @others) ||
 	($option{'compare-plain'} && $fault eq 'partition') ||
 	grep { my $kind = $_; !grep { $_ eq $kind } @Clients::KINDS, @Clients::PROXIES } @kinds;
 
@@ -131,7 +132,7 @@ sub inject
 	$cluster->kill_postmaster($old) if $fault eq 'kill';
 	$cluster->power_off($old) if $fault eq 'host' || $fault eq 'power';
 	$cluster->start($old) if $fault eq 'kill' || $fault eq 'host';
-	$cluster->program($old, 'switchover', '--data', $old->{dir}) if $fault eq 'switchover';
+	$cluster->switch_over($old) if $fault eq 'switchover';
 	restart_rolling($old) if $fault eq 'rolling';
 	$cluster->freeze($old) if $fault eq 'freeze';
 	$cluster->cut_off($old) if $fault eq 'partition';
@@ -384,7 +385,7 @@ my %summary = (fault => $fault, mode => $option{mode}, topology => $option{topol
 $summary{$_} = count_logged($repair{$_}) - $in_setup{$_} for keys %repair;
 for my $label (keys %results_of)
 {
-	for my $what ('outage', $label =~ /bare|patroni/ ? () : 'ready')
+	for my $what (qw(outage gap), $label eq 'bare' ? () : 'rejoin', $label =~ /bare|patroni/ ? () : 'ready')
 	{
 		my $theirs = $summary{"${label}_${what}_s"} = spread(map { $_->{"${what}_s"} } @{ $results_of{$label} });
 		$summary{"${label}_${what}_ratio"} = sprintf('%.3f', $summary{"${what}_s"}{median} / $theirs->{median}) + 0;
@@ -406,7 +407,7 @@ else
 		for qw(gap elected promote open rejoin ready), @kinds, $poolers ? qw(slowest slowest_over_gap) : ();
 	printf("%d client errors\n", $summary{client_errors}) if $poolers;
 	printf("%s: median %.3f s; ours / that %.3f\n", tr/_/ /r, $summary{"${_}_s"}{median}, $summary{"${_}_ratio"})
-		for map { /^(.*_(?:outage|ready))_ratio$/ } sort keys %summary;
+		for map { /^(.*_(?:outage|gap|rejoin|ready))_ratio$/ } sort keys %summary;
 }
 
 # The clusters "witness" and "plain" run this build too, so the same guarantees hold for them.

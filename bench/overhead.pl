@@ -9,11 +9,13 @@ use Getopt::Long;
 use HTTP::Tiny;
 use IPC::Run ();
 use JSON::PP;
-use List::Util qw(sum0);
+use List::Util qw(sum0 uniq);
 use POSIX ();
+use Time::HiRes ();
 
 use constant SETTLE_S => 70;    # until each rule has run, and autovacuum has visited the new tables
 use constant SCRAPE_S => 15;
+use constant EXIT_S => 0.1;     # The sessions of pgbench exit in this time, and the standby replays the rest.
 
 my %option = ('idle-s' => 120, pairs => 30, rate => 300, port => 26600, consensus => 'builtin');
 die "usage: see bench/overhead\n"
@@ -44,16 +46,31 @@ sub slurp
 	return $text;
 }
 
+sub kind_of
+{
+	my ($title) = @_;
+
+	return $title =~ / postgres shop / ? 'backends' : ($title =~ /pg_haops[ \0](\w+)/)[0] // 'postgres';
+}
+
+# This function also tells PostgreSQL's own processes apart.
+sub kind_in_detail
+{
+	my ($title) = @_;
+
+	return 'postmaster' if $title !~ /^postgres: |pg_haops\0/;
+	return ($title =~ /: (startup|wal(?:sender|receiver|writer)|checkpointer|autovacuum)\b/)[0] // kind_of($title);
+}
+
 # CPU seconds and megabytes by kind of process.
 sub usage
 {
-	my ($cluster, $node) = @_;
+	my ($cluster, $node, $kind_of) = @_;
 	my %usage;
 
 	for my $pid ($cluster->processes($node))
 	{
-		my $title = slurp("/proc/$pid/cmdline");
-		my $kind = $title =~ / postgres shop / ? 'backends' : ($title =~ /pg_haops[ \0](\w+)/)[0] // 'postgres';
+		my $kind = ($kind_of // \&kind_of)->(slurp("/proc/$pid/cmdline"));
 		my @stat = split(' ', slurp("/proc/$pid/stat") =~ s/.*\) //r) or next;
 
 		$usage{cpu}{$kind} += (slurp($_) =~ /(\d*)/)[0] / 1e9 for glob("/proc/$pid/task/*/schedstat");
@@ -108,7 +125,7 @@ sub pgbench
 
 	IPC::Run::run([ "$ENV{BIN}/pgbench", @options, $cluster->conninfo($cluster->nodes) . ' sslmode=disable' ], '>&',
 		\my $out) or die "bench: pgbench failed\n";
-	return ($out =~ /^tps = ([\d.]+)/m)[0];
+	return map { $out =~ /^$_ ([\d.]+)/m } 'tps =', 'number of transactions actually processed:';
 }
 
 sub quartiles
@@ -120,18 +137,56 @@ sub quartiles
 		quartiles => [ map { rounded($values[ @values * $_ ]) } 0.25, 0.75 ] };
 }
 
+# This function returns the CPU seconds of both nodes, with keys such as "standby startup".
+sub cpu_by_node_and_kind
+{
+	my ($cluster) = @_;
+	my (%node, %seconds);
+
+	@node{qw(leader standby)} = $cluster->nodes;
+	for my $role (keys %node)
+	{
+		my $cpu = usage($cluster, $node{$role}, \&kind_in_detail)->{cpu};
+
+		$seconds{"$role $_"} = $cpu->{$_} for keys %$cpu;
+	}
+	return \%seconds;
+}
+
+# This function runs pgbench once, adds the CPU seconds and the transactions to %$sum, and returns the throughput.
+# The sessions of pgbench have exited by the end, so they count as "leader ended".
+sub measure_turn
+{
+	my ($cluster, $sum, @options) = @_;
+	my $before = cpu_by_node_and_kind($cluster);
+	my $client_s = sum0((times)[ 2, 3 ]);
+	my ($tps, $transactions) = pgbench($cluster, qw(-n -c 4 -T), $option{seconds}, @options);
+
+	$sum->{pgbench} += sum0((times)[ 2, 3 ]) - $client_s;
+	Time::HiRes::sleep(EXIT_S);
+	my $after = cpu_by_node_and_kind($cluster);
+	$sum->{$_} += ($after->{$_} // 0) - ($before->{$_} // 0) for uniq(keys %$after, keys %$before);
+	$sum->{transactions} += $transactions;
+	return $tps;
+}
+
 sub measure_ratio
 {
-	my @options = @_;
+	my ($name, @options) = @_;
+	my %sum = map { $_ => {} } $ours, $plain;
 	my @ratios;
 
 	for my $pair (1 .. $option{pairs})
 	{
-		my %tps = map { $_ => pgbench($_, qw(-n -c 4 -T), $option{seconds}, @options) } $pair % 2 ? ($ours,
-			$plain) : ($plain, $ours);
+		my @order = $pair % 2 ? ($ours, $plain) : ($plain, $ours);
+		my %tps = map { $_ => measure_turn($_, $sum{$_}, @options) } @order;
+
 		push @ratios, $tps{$ours} / $tps{$plain};
 	}
-	return quartiles(@ratios);
+	$result{"${name}_ratio"} = quartiles(@ratios);
+	$result{"${name}_cpu_us"} = microseconds_per_transaction(%{ $sum{$ours} });
+	$result{"plain_${name}_cpu_us"} = microseconds_per_transaction(%{ $sum{$plain} });
+	return;
 }
 
 sub etcd_counters
@@ -242,8 +297,7 @@ sub measure_beside_plain
 
 	measure_idle() if $option{'idle-s'} && !$with_etcd;
 	pgbench($_, qw(-i -s 5)) for $ours, $plain;
-	@result{qw(new_connections_ratio updates_ratio)} = (measure_ratio(qw(-S -C)), measure_ratio('-N'))
-		if $option{pairs};
+	measure_ratio(@$_) for $option{pairs} ? ([qw(new_connections -S -C)], [qw(updates -N)]) : ();
 	return if !$with_etcd;
 	$ours->program($leader, qw(sync 0 --data), $leader->{dir});
 	$result{etcd} = measure_etcd();
