@@ -250,9 +250,9 @@ find_method(HaSeenLogin *login, UserAuth *method)
 
 /* Not by this session's value: its database may have one of its own. */
 static bool
-writes_by_default(void)
+writes_by_default(const ConfigVariable *files)
 {
-	return !ha_shown_will_be_on("default_transaction_read_only");
+	return !ha_shown_will_be_on(files, "default_transaction_read_only");
 }
 
 static void
@@ -292,7 +292,7 @@ ha_logins_admitted(void)
 		return "";
 	if (GetConfigOption(HA_LOGIN_GIVEN, true, false) != NULL)
 		keep_for_later(GetConfigOption(HA_LOGIN_GIVEN, true, false));
-	anybody.writes = writes_by_default() ||
+	anybody.writes = writes_by_default(ha_shown_read_files()) ||
 		(!DefaultXactReadOnly && ha_setting("default_transaction_read_only")->source <= PGC_S_FILE);
 	anybody.address[0] = '\0';
 	for (int i = 0; i < HA_DOORS_MAX; i++)
@@ -422,7 +422,8 @@ const char *
 ha_logins_refusal(void)
 {
 	const char *rest = GetConfigOption(HA_LOGIN_GIVEN, true, false);
-	bool writes = has_rules && writes_by_default();
+	const ConfigVariable *files;
+	bool writes;
 	const char *authorities;
 	bool expired;
 	uint8 tls_min;
@@ -430,10 +431,13 @@ ha_logins_refusal(void)
 	if (!has_rules || rest == NULL)
 		return "";
 	keep_for_later(rest);
-	tls_min = tls_number(ha_shown_after_reload(TLS_MIN));
-	authorities = ha_shown_after_reload("ssl_ca_file");
+	files = ha_shown_read_files();
+	writes = writes_by_default(files);
+	tls_min = tls_number(ha_shown_after_reload(files, TLS_MIN));
+	authorities = ha_shown_after_reload(files, "ssl_ca_file");
 	expired = authorities[0] != '\0' &&
-		ha_certificate_lists_expired(ha_shown_after_reload("ssl_crl_file"), ha_shown_after_reload("ssl_crl_dir"));
+		ha_certificate_lists_expired(ha_shown_after_reload(files, "ssl_crl_file"),
+									 ha_shown_after_reload(files, "ssl_crl_dir"));
 	if (!read_rules() && rest[0] == '\0')
 		return "pg_hba.conf has an error; see the view pg_hba_file_rules for the line";
 	if (rest[0] != '\0' && !admits_followers())

@@ -107,18 +107,18 @@ is_library(const char *path)
  * `below` is their folder in $libdir.
  */
 static char *
-refusal_by_file(const char *setting, const char *value, const char *below)
+refusal_by_file(const ConfigVariable *files, const char *setting, const char *value, const char *below)
 {
 	List *names;
 
-	if (!SplitDirectoriesString(pstrdup(value != NULL ? value : ha_shown_after_reload(setting)), ',', &names))
+	if (!SplitDirectoriesString(pstrdup(value != NULL ? value : ha_shown_after_reload(files, setting)), ',', &names))
 		return NULL;
 	for (int i = 0; i < list_length(names); i++)
 	{
 		const char *name = list_nth(names, i);
 		bool bare = strchr(name, '/') == NULL;
 
-		if (bare && below[0] == '\0' && strcmp(ha_shown_after_reload("dynamic_library_path"), LIBDIR_WORD) != 0)
+		if (bare && below[0] == '\0' && strcmp(ha_shown_after_reload(files, "dynamic_library_path"), LIBDIR_WORD) != 0)
 			continue;
 		if (!is_library(bare ? psprintf("%s/%s%s", pkglib_path, below, name) :
 							strncmp(name, LIBDIR_WORD, strlen(LIBDIR_WORD)) == 0 ?
@@ -131,9 +131,9 @@ refusal_by_file(const char *setting, const char *value, const char *below)
 
 /* It may be what brings the clients here, by moving an address. */
 static char *
-refusal_by_hook(const char *setting)
+refusal_by_hook(const ConfigVariable *files, const char *setting)
 {
-	const char *command = ha_shown_after_reload(setting);
+	const char *command = ha_shown_after_reload(files, setting);
 	char *program = pnstrdup(command, strcspn(command, " \t"));
 
 	return program[0] == '/' && strpbrk(program, "\\'\"") == NULL && access(program, X_OK) != 0 ?
@@ -183,10 +183,10 @@ is_for_load(void)
 
 /* Only a superuser gives that to a role or a database. */
 static char *
-refusal_by_role(const HaStatus *status)
+refusal_by_role(const HaStatus *status, const ConfigVariable *files)
 {
 	char *value = answer_of(status, status->id, HA_SQL(OF_ROLES_SQL));
-	char *text = value != NULL ? refusal_by_file("session_preload_libraries", value, "") : NULL;
+	char *text = value != NULL ? refusal_by_file(files, "session_preload_libraries", value, "") : NULL;
 
 	return text != NULL ? psprintf("%s (set for a role or database; see pg_db_role_setting)", text) : NULL;
 }
@@ -248,14 +248,15 @@ find_refusal(const HaStatus *status)
 {
 	static HaUs failing_us = 0; /* since when its own server does not answer */
 	static HaUs silent_us = 0;	/* the same, without a word */
-	char *text = ha_shown_will_be_on("ssl") || !ha_fitness_needs_tls() ?
-		refusal_by_file("local_preload_libraries", NULL, "plugins/") :
+	const ConfigVariable *files = ha_shown_read_files();
+	char *text = ha_shown_will_be_on(files, "ssl") || !ha_fitness_needs_tls() ?
+		refusal_by_file(files, "local_preload_libraries", NULL, "plugins/") :
 		pstrdup("ssl is off, so other members could not replicate from this member");
 	bool asked;
 
-	text = text != NULL ? text : refusal_by_file("session_preload_libraries", NULL, "");
-	text = text != NULL ? text : refusal_by_hook("pg_haops.on_opening");
-	text = text != NULL ? text : refusal_by_hook("pg_haops.on_promote");
+	text = text != NULL ? text : refusal_by_file(files, "session_preload_libraries", NULL, "");
+	text = text != NULL ? text : refusal_by_hook(files, "pg_haops.on_opening");
+	text = text != NULL ? text : refusal_by_hook(files, "pg_haops.on_promote");
 	if (text != NULL)
 		return text;
 	text = try_logins(status, &asked);
@@ -268,7 +269,7 @@ find_refusal(const HaStatus *status)
 	failing_us = text != NULL ? 0 : failing_us != 0 ? failing_us : ha_clock_boot_us();
 	if (text != NULL && text[0] == '\0')
 	{
-		text = refusal_by_role(status);
+		text = refusal_by_role(status, files);
 		text = text != NULL ? text : refusal_by_extension(status);
 		return text != NULL ? text : pstrdup("");
 	}

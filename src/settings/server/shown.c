@@ -264,7 +264,7 @@ trusts_behind_socket(void)
 	free(text);
 	return trusts &&
 		((Unix_socket_permissions & S_IWOTH) == 0 ||
-		 !ha_files_lets_others_in(ha_shown_after_reload("unix_socket_directories")));
+		 !ha_files_lets_others_in(ha_shown_after_reload(ha_shown_read_files(), "unix_socket_directories")));
 }
 
 const char *
@@ -333,15 +333,20 @@ ha_shown_start(void)
 	return cause != NULL ? psprintf(FAULTY ": %s", cause) : FINE;
 }
 
-const char *
-ha_shown_after_reload(const char *name)
+const ConfigVariable *
+ha_shown_read_files(void)
 {
-	const char *value = GetConfigOption(name, false, false);
 	ConfigVariable *head;
 
-	if (!read_settings(true, &head))
-		return value;
-	for (const ConfigVariable *line = head; line != NULL; line = line->next)
+	return read_settings(true, &head) ? head : NULL;
+}
+
+const char *
+ha_shown_after_reload(const ConfigVariable *files, const char *name)
+{
+	const char *value = GetConfigOption(name, false, false);
+
+	for (const ConfigVariable *line = files; line != NULL; line = line->next)
 		value = pg_strcasecmp(line->name, name) == 0 ? line->value : value;
 	return value;
 }
@@ -368,9 +373,9 @@ ha_shown_restore_command(void)
 }
 
 bool
-ha_shown_will_be_on(const char *name)
+ha_shown_will_be_on(const ConfigVariable *files, const char *name)
 {
 	bool on;
 
-	return parse_bool(ha_shown_after_reload(name), &on) && on;
+	return parse_bool(ha_shown_after_reload(files, name), &on) && on;
 }

@@ -18,6 +18,10 @@
 #ifndef HA_SETTINGS_SERVER_SHOWN_H
 #define HA_SETTINGS_SERVER_SHOWN_H
 
+#include "runtime/server/compat.h"
+
+#include "utils/guc.h"
+
 /* These functions give the values of those settings (extension/server/request_table.h). */
 extern const char *ha_shown_settings(void);
 extern const char *ha_shown_hba(void);
@@ -33,12 +37,15 @@ extern const char *ha_shown_start(void);
 /* This function gives the settings of ALTER SYSTEM in the same form. No setting shows them. */
 extern const char *ha_shown_altered(void);
 
+/* This function parses the files, which takes a millisecond, for the next two. It returns NULL if they have errors. */
+extern const ConfigVariable *ha_shown_read_files(void);
+
 /* What the files say of a setting, which a promotion reloads; else its present value. */
-extern const char *ha_shown_after_reload(const char *name);
+extern const char *ha_shown_after_reload(const ConfigVariable *files, const char *name);
+extern bool ha_shown_will_be_on(const ConfigVariable *files, const char *name);
 
 /* The user's restore_command, which server.conf hides most of the time; "" = none. */
 extern const char *ha_shown_restore_command(void);
-extern bool ha_shown_will_be_on(const char *name);
 
 /* The file of a member's ha worker that the configuration includes; NULL = none. */
 extern const char *ha_shown_member_file(void);
