@@ -20,6 +20,7 @@
 #include "alerts/server/doubt.h"
 #include "notify/pure/card.h"
 #include "notify/pure/suppress.h"
+#include "parser/parser.h"
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/sandbox.h"
 #include "runtime/server/limit.h"
@@ -235,6 +236,15 @@ text_to_run(const HaRule *rule)
 	return rule->expanded != NULL ? rule->expanded : rule->query;
 }
 
+/* A kept plan has the parse tree, so that a frequent rule is not parsed at each evaluation. */
+static List *
+parse_trees(const HaRule *rule, SPIPlanPtr plan)
+{
+	if (plan == NULL)
+		return raw_parser(text_to_run(rule), RAW_PARSE_DEFAULT);
+	return list_make1(((CachedPlanSource *) linitial(SPI_plan_get_plan_sources(plan)))->raw_parse_tree);
+}
+
 /* Plans the query; raises an error when it can't be a rule's. */
 static SPIPlanPtr
 prepare(const HaRule *rule)
@@ -322,7 +332,7 @@ run(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome, MemoryContext call
 
 	ha_limit_begin(HA_RULE_LIMIT_MS);
 	evaluator = evaluator_of(rule);
-	missing = ha_rights_missing(text_to_run(rule), evaluator);
+	missing = ha_rights_missing(parse_trees(rule, *plan), evaluator);
 	if (missing != NULL)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("role %s lacks privileges that the rule requires; run: %s", HA_RULE_EVALUATOR, missing));

@@ -23,7 +23,6 @@
 #include HA_TABLE_HOOK_HEADER
 #include "catalog/namespace.h"
 #include "catalog/pg_authid.h"
-#include "parser/parser.h"
 #include "runtime/server/ranges.h"
 #include "runtime/server/reach.h"
 #include "utils/acl.h"
@@ -483,7 +482,7 @@ look_at(Node *node, Missing *missing)
 }
 
 char *
-ha_rights_missing(const char *query, Oid role)
+ha_rights_missing(const List *statements, Oid role)
 {
 	Missing missing = {role};
 	ListCell *cell;
@@ -491,7 +490,7 @@ ha_rights_missing(const char *query, Oid role)
 	if (!has_privs_of_role(role, ROLE_PG_MONITOR) && strcmp(GetUserNameFromId(role, false), "haops_alerts") == 0)
 		return pstrdup("GRANT pg_monitor TO haops_alerts");
 	initStringInfo(&missing.grants);
-	foreach (cell, raw_parser(query, RAW_PARSE_DEFAULT))
+	foreach (cell, statements)
 	{
 		Node *statement = lfirst_node(RawStmt, cell)->stmt;
 

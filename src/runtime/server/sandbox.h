@@ -6,11 +6,13 @@
 
 #include "runtime/server/compat.h"
 
+#include "nodes/pg_list.h"
+
 /*
- * The GRANT statements that the role needs to read the tables that the query names, palloc'd; NULL: none. PostgreSQL's
- * own tables are left out: what of them a role may not read is secret.
+ * The GRANT statements that the role needs to read the tables that these RawStmts name, palloc'd; NULL: none.
+ * PostgreSQL's own tables are left out: what of them a role may not read is secret.
  */
-extern char *ha_rights_missing(const char *query, Oid role);
+extern char *ha_rights_missing(const List *statements, Oid role);
 
 /*
  * Between the two calls some functions are refused. One that takes or releases an advisory lock of the session: such a
