@@ -88,9 +88,11 @@ MODULE_big = pg_haops
 # What each commit runs lies together, and calls itself directly: its time is that of the cache misses.
 COMMIT = $(addprefix fence/server/,sessions writes fence acknowledge gate holders shmem) runtime/server/shmem
 # So does what each login runs: a new backend pays a page fault for each 64 kB of code that it touches.
-LOGIN = cluster/server/admission cluster/server/usability settings/server/logins settings/server/seen_logins \
-	runtime/server/no_jit
-OBJS = $(patsubst %,build/server/%.o,$(COMMIT) $(LOGIN) $(filter-out $(COMMIT) $(LOGIN),$(SERVER_UNITS)))
+LOGIN = $(addprefix cluster/server/,admission usability blocked_logins) settings/server/logins \
+	settings/server/seen_logins runtime/server/no_jit
+LOGIN_FROM_LIB = common/clock pgtools/login
+OBJS = $(patsubst %,build/server/%.o,$(COMMIT) $(LOGIN)) $(LOGIN_FROM_LIB:%=build/lib/%.o) \
+	$(patsubst %,build/server/%.o,$(filter-out $(COMMIT) $(LOGIN),$(SERVER_UNITS)))
 DATA = $(wildcard $(RELEASED)/*.sql)
 DATA_built = pg_haops--$(HA_VERSION).sql pg_haops--$(LAST_VERSION)--$(HA_VERSION).sql
 DOCS = $(addprefix packaging/systemd/,pg_haops.conf pg_haops-notify.service pg_haops-witness.service \
