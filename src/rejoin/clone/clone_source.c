@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <glob.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -21,7 +22,6 @@
 #define AGAIN_US (100 * HA_US_PER_MS)
 #define STANDSTILL_US (15 * 1000 * HA_US_PER_MS)
 #define CHECKPOINT_US (1800 * 1000 * HA_US_PER_MS)
-#define FILE_BYTES (3 * 1024 * 1024)
 
 static bool
 follows(const HaClone *clone, const HaMember *source, HaStatus *own, HaFault *fault)
@@ -72,24 +72,35 @@ catch_up(const HaClone *clone, const HaMember *source, HaLsn *least_lsn, HaFault
 }
 
 static bool
+write_decoded(HaPath path, const char *base64, HaFault *fault)
+{
+	int length = (int) strlen(base64);
+	int padding = length - (int) strcspn(base64, "=");
+	unsigned char *bytes = malloc((size_t) length + 1);
+	int count = bytes != NULL ? EVP_DecodeBlock(bytes, (const unsigned char *) base64, length) - padding : -1;
+	HaPath folder = path;
+	bool ok;
+
+	*strrchr(folder.text, '/') = '\0';
+	ok = (count >= 0 && ha_files_make_directory(folder.text, 0700) &&
+		  ha_files_edit(path.text, bytes, (size_t) count)) ||
+		ha_fault(fault, NULL, "could not write file \"%s\": %s", path.text, strerror(errno));
+	free(bytes);
+	return ok;
+}
+
+static bool
 take_file(const HaClone *clone, const char *name, HaFault *fault)
 {
-	static char text[FILE_BYTES / 3 * 4 + 8];
-	static unsigned char bytes[FILE_BYTES + 8];
 	HaSql sql = HA_SQL("SELECT replace(encode(pg_read_binary_file($1), 'base64'), chr(10), '')", name);
-	HaPath path = ha_path("%s/%s", clone->target, name);
-	HaPath folder = path;
-	int length;
-	int count;
+	PGresult *file = ha_pgconn_query(ha_member_target(clone->key, clone->leader), sql, fault);
+	bool ok;
 
-	if (!ha_pgconn_value(ha_member_target(clone->key, clone->leader), sql, text, sizeof(text), fault))
+	if (file == NULL)
 		return ha_fault_prefix(fault, "\"%s\": ", name);
-	length = (int) strlen(text);
-	count = EVP_DecodeBlock(bytes, (unsigned char *) text, length) - (length - (int) strcspn(text, "="));
-	*strrchr(folder.text, '/') = '\0';
-	return (count >= 0 && ha_files_make_directory(folder.text, 0700) &&
-			ha_files_edit(path.text, bytes, (size_t) count)) ||
-		ha_fault(fault, NULL, "could not write file \"%s\": %s", path.text, strerror(errno));
+	ok = write_decoded(ha_path("%s/%s", clone->target, name), ha_pgconn_text(file, 0, 0), fault);
+	PQclear(file);
+	return ok;
 }
 
 /*

@@ -44,7 +44,7 @@ typedef struct Sample
 void (*ha_sampler_load_callback)(HaSheet *sheet);
 int (*ha_sampler_history_callback)(void);
 
-static Sample samples[HA_SAMPLE_COUNT];
+static Sample *samples; /* The worker allocates one for each HaSampleId. */
 static HaSampleId running = HA_SAMPLE_COUNT;
 static bool history_fails = false; /* its last recording has ended with an error */
 
@@ -212,6 +212,10 @@ ha_worker_sampler_main(Datum arg)
 						   .always = soon_again,
 						   .database_bad = &ha_web_shmem->sampler_database_bad};
 
+	/* Unlike palloc0(), calloc() does not touch the pages, of which a sheet uses few. */
+	samples = calloc(HA_SAMPLE_COUNT, sizeof(Sample));
+	if (samples == NULL)
+		ereport(FATAL, errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of memory"));
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
 	pqsignal(SIGTERM, SignalHandlerForShutdownRequest);
 	BackgroundWorkerUnblockSignals();
