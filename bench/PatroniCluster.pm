@@ -46,8 +46,9 @@ YAML
 sub switch_over
 {
 	my ($self, $leader) = @_;
-	my $answer = HTTP::Tiny->new(no_proxy => $leader->{host})
-	  ->post("http://$leader->{host}:$leader->{peer_port}/switchover", { content => qq({"leader": "$leader->{name}"}) });
+	my $url = "http://$leader->{host}:$leader->{peer_port}/switchover";
+	my $request = { content => qq({"leader": "$leader->{name}"}) };
+	my $answer = HTTP::Tiny->new(no_proxy => $leader->{host})->post($url, $request);
 
 	die "bench: Patroni refused the switchover: $answer->{content}\n" if !$answer->{success};
 	return;
