@@ -126,6 +126,16 @@ subtest plans => sub {
 	is(planned($lookup, 'ddl', "until IS NULL AND new_steps ^@ 'Seq'"), 'ANALYZE rental',
 		'DDL from before the old plan is not blamed');
 
+	my $by_id = 'SELECT min(note) FROM payment WHERE id = 7';
+	$app->do('CREATE TABLE payment AS SELECT g AS id, md5(g::text) AS note FROM generate_series(1, 60000) g;
+		CREATE INDEX by_id ON payment (id); ANALYZE payment');
+	planned($by_id, 'true', 'true');
+	$app->do("$by_id;" x 15 . "DROP INDEX by_id; $by_id");
+	is(eventually("SELECT advice FROM haops.plan_history() WHERE query ~ 'payment' AND changed"),
+		'CREATE INDEX CONCURRENTLY payment_id_idx ON public.payment (id)',
+		'the cheap calls of the old plan do not weaken the advice for the new one');
+	$app->do('DROP TABLE payment');
+
 	like(planned("SELECT count(*) FROM rental GROUP BY note || 'hunter2' LIMIT 1", 'plan', 'true'),
 		qr/Group Key: \(note \|\| (\?|\$\d)/, 'a plan has no constants');
 	ok(!history_has('hunter2'), 'nor have the files');

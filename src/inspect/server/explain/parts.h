@@ -32,6 +32,7 @@ typedef struct HaStatement
 	char *text;			  /* NULL: not to be had */
 	double blocks;		  /* that a call has read, on average; 0: not known */
 	bool spilled;		  /* it has written temporary files */
+	bool plan_changed;	  /* Some of those calls may have had another plan. */
 	int relations_max;	  /* Planning stops after so many tables and indexes; 0 = there is no limit. */
 	bool hides_estimates; /* The text of its plan has no costs and no numbers of rows. */
 } HaStatement;

@@ -121,7 +121,7 @@ ha_explain_by_calls(const HaStatement *statement, HaFinding *finding)
 		finding->severity = "info";
 		finding->figure = psprintf("%s; but no execution has written a temporary file so far", finding->figure);
 	}
-	if (statement->blocks == 0 || statement->blocks * 10 > finding->pages ||
+	if (statement->blocks == 0 || statement->plan_changed || statement->blocks * 10 > finding->pages ||
 		strcmp(finding->severity, "not checked") == 0)
 		return;
 	finding->severity = "not checked";

@@ -180,6 +180,7 @@ plan(const HaPlanRequest *request, HaPlanReply *reply)
 	reply->steps = description.shape.steps;
 	reply->analyzed_ms = description.shape.analyzed_at != 0 ? ha_unix_ms(description.shape.analyzed_at) : 0;
 	reply->note = note;
+	statement.plan_changed = request->known_shape != 0;
 	reply->advice = missing_indexes(&statement);
 }
 
