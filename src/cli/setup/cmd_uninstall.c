@@ -26,6 +26,7 @@
 #include "pgtools/login.h"
 #include "common/process.h"
 #include "pgtools/pure/ledger.h"
+#include "pgtools/pure/saved_config.h"
 
 #define REMOVED "pgsql_tmp.uninstalled"
 
@@ -193,11 +194,12 @@ keep(const HaLocal *local, const char *name, const char *what, HaFault *fault)
 					"could not move \"%s\": %s", folder.text, strerror(errno));
 }
 
-/* Without the library nothing would ever expire it. */
+/* Without the library nothing would expire the history, and a later restore would use an outdated configuration. */
 static bool
-remove_history(const HaLocal *local)
+remove_history_and_saved_config(const HaLocal *local)
 {
-	return ha_files_remove_tree(ha_path("%s/" HA_ACTIVITY_DIRECTORY, local->data).text);
+	return ha_files_remove_tree(ha_path("%s/" HA_ACTIVITY_DIRECTORY, local->data).text) &&
+		ha_files_remove_tree(ha_path("%s/" HA_SAVED_FILE, local->data).text);
 }
 
 /* At one moment: without its state the next run would take the last member for a copy. */
@@ -243,7 +245,7 @@ uninstall_copy(const HaLocal *local, HaFault *fault)
 		(control.state == HA_CONTROL_SHUT_DOWN && !ha_setup_drop_roles(local, fault)) ||
 		!ha_settings_remove(local, fault))
 		return false;
-	if (!remove_history(local))
+	if (!remove_history_and_saved_config(local))
 		return ha_fault(fault, NULL, "could not write to \"%s\": %s", local->data, strerror(errno));
 	ha_archived_offer_histories(local->data);
 	printf("\"%s\" is plain PostgreSQL again\n", local->data);
@@ -278,7 +280,7 @@ uninstall(HaFault *fault)
 	if (!ha_settings_remove(&local, fault) ||
 		!(last ? ha_setup_drop_roles(&local, fault) : leave_archive(&local, fault)))
 		return false;
-	if (!remove_slots(&local) || !remove_history(&local) || !remove_folder(&local))
+	if (!remove_slots(&local) || !remove_history_and_saved_config(&local) || !remove_folder(&local))
 		return ha_fault(fault, NULL, "could not write to \"%s\": %s", local.data, strerror(errno));
 	printf("\"%s\" is a plain %s\n", local.data,
 		   last ? "server again, and will accept writes when started" : "standby; set primary_conninfo, or promote it");

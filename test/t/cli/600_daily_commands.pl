@@ -126,7 +126,9 @@ $cluster->run_ok('pg_basebackup', '-h', $dir, '-p', $cluster->node('n2')->{port}
 append("$dir/copy/postgresql.conf", "include 'archive.conf'\nsynchronous_standby_names = 'old'\n");
 HaBackup::write_file("$dir/copy/archive.conf", "pg_haops.archive_command = 'true %p'\narchive_library = 'pg_haops'\n");
 append("$dir/copy/postgresql.auto.conf", "archive_library = 'pg_haops'\n");
+ok(-e "$dir/copy/pg_haops.saved", 'a base backup has the saved configuration');
 like(said('uninstall', '--data', "$dir/copy"), qr/plain standby/, 'a base backup becomes a plain standby');
+ok(!-e "$dir/copy/pg_haops.saved", 'without the saved configuration, which nothing would update');
 is(setting("$dir/copy", 'archive_library') . setting("$dir/copy", 'archive_command'), 'true %p', 'that archives');
 is(setting("$dir/copy", 'synchronous_standby_names'), '', 'and waits for no forgotten standby');
 $cluster->run_ok('pg_ctl', '-D', "$dir/copy", '-l', "$dir/copy.log", '-o', '-p ' . HaOps::free_port(), 'start');
