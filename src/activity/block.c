@@ -170,9 +170,9 @@ is_wanted(const HaActivityFilter *filter, int64_t id)
 	return filter->ids == NULL || bsearch(&id, filter->ids, filter->id_count, sizeof(id), compare_ids) != NULL;
 }
 
-/* `number` translates the block's strings into the table's. */
+/* `number` translates the block's strings into the table's. The reader is a copy, so that it stays in registers. */
 static bool
-decode_rows(HaReader *reader, const HaActivityBlock *block, const uint32_t *number, uint64_t strings,
+decode_rows(HaReader reader, const HaActivityBlock *block, const uint32_t *number, uint64_t strings,
 			const HaActivityFilter *filter, HaActivityTable *table)
 {
 	uint32_t labels = ha_activity_layout[block->kind].labels;
@@ -187,16 +187,16 @@ decode_rows(HaReader *reader, const HaActivityBlock *block, const uint32_t *numb
 		ok = ha_activity_table_intern(table, filter->member, &wanted[HA_LABEL_MEMBER]);
 	if (filter->database_oid != NULL)
 		ok = ok && ha_activity_table_intern(table, filter->database_oid, &wanted[oid_label]);
-	for (uint64_t rows = get_number(reader, reader->size); ok && rows > 0 && !reader->bad; rows--)
+	for (uint64_t rows = get_number(&reader, reader.size); ok && rows > 0 && !reader.bad; rows--)
 	{
 		bool matches;
 
-		id += get_number(reader, UINT64_MAX);
+		id += get_number(&reader, UINT64_MAX);
 		matches = is_wanted(filter, (int64_t) id);
 		entry.id = filter->replace_id ? filter->id : (int64_t) id;
 		for (uint32_t i = 0; i < block->labels; i++)
 		{
-			uint32_t label = number[get_number(reader, strings - 1)];
+			uint32_t label = number[get_number(&reader, strings - 1)];
 
 			matches = matches && (wanted[i] == 0 || label == wanted[i]);
 			if (i < labels && (filter->ignore_labels >> i & 1) == 0)
@@ -204,12 +204,12 @@ decode_rows(HaReader *reader, const HaActivityBlock *block, const uint32_t *numb
 		}
 		for (uint32_t i = 0; i < block->values; i++)
 		{
-			int64_t value = (int64_t) get_number(reader, INT64_MAX);
+			int64_t value = (int64_t) get_number(&reader, INT64_MAX);
 
 			if (i < values)
 				entry.value[i] = value;
 		}
-		ok = reader->bad || !matches || ha_activity_table_add_entry(table, &entry);
+		ok = reader.bad || !matches || ha_activity_table_add_entry(table, &entry);
 	}
 	return ok;
 }
@@ -232,7 +232,7 @@ ha_activity_block_decode(const HaActivityBlock *block, const HaActivityFilter *f
 		reader.bad = reader.used > reader.size;
 		ok = reader.bad || ha_activity_table_intern(table, string, &number[i]);
 	}
-	ok = ok && (reader.bad || strings == 0 || decode_rows(&reader, block, number, strings, filter, table));
+	ok = ok && (reader.bad || strings == 0 || decode_rows(reader, block, number, strings, filter, table));
 	free(number);
 	return ok;
 }

@@ -3,11 +3,11 @@
  */
 #include "activity/table.h"
 
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define STRING_BYTES_MAX ((size_t) 256 * 1024 * 1024)
+#define MULTIPLIER UINT64_C(0x9E3779B97F4A7C15)
 
 /* Open addressing, at most half full. */
 typedef struct Slot
@@ -80,7 +80,7 @@ probe(const Set *set, uint32_t hash, uint32_t *at)
 static uint64_t
 mix(uint64_t hash, uint64_t value)
 {
-	hash = (hash ^ value) * UINT64_C(0x9E3779B97F4A7C15);
+	hash = (hash ^ value) * MULTIPLIER;
 	return hash ^ hash >> 32;
 }
 
@@ -159,6 +159,17 @@ combine(const char *how, int64_t *value, const int64_t *other)
 	}
 }
 
+/* memcmp() is slower here: its wide loads have to wait for the narrow stores that have just filled the entry. */
+static bool
+has_same_key(const HaActivityEntry *a, const HaActivityEntry *b, uint32_t labels)
+{
+	uint32_t differences = a->id != b->id;
+
+	for (uint32_t i = 0; i < labels; i++)
+		differences |= a->label[i] ^ b->label[i];
+	return differences == 0;
+}
+
 bool
 ha_activity_table_add_entry(HaActivityTable *table, const HaActivityEntry *entry)
 {
@@ -173,10 +184,11 @@ ha_activity_table_add_entry(HaActivityTable *table, const HaActivityEntry *entry
 		return false;
 	known = set->element;
 	for (uint32_t i = 0; i < layout->labels; i++)
-		hash = mix(hash, entry->label[i]);
+		hash = hash * MULTIPLIER + entry->label[i];
+	hash = mix(hash, 0);
 	do
 		slot = probe(set, (uint32_t) hash, &at);
-	while (slot->number != 0 && memcmp(&known[slot->number - 1], entry, offsetof(HaActivityEntry, value)) != 0);
+	while (slot->number != 0 && !has_same_key(&known[slot->number - 1], entry, layout->labels));
 	if (slot->number != 0)
 		combine(layout->combine, known[slot->number - 1].value, entry->value);
 	else
