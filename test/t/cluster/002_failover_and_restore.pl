@@ -38,5 +38,6 @@ $backup->until_received;
 is($backup->ask_at($before, $rows), '1 3', 'a restore across the failover brings deleted rows back');
 my @table = ('--data', $cluster->dir . '/scratch', '--table', 'public.t');
 like(($backup->run('restore', '--to', $before, @table))[1], qr/^1\t.*\n3\t/m, 'and so does that of one table');
-is($backup->drill->{verdict}, 'passed', 'a drill passes');
+my $drill = $backup->drill;
+is($drill->{verdict}, 'passed', 'a drill passes') or diag $drill->{reason};
 done_testing();
