@@ -21,6 +21,7 @@ BuildRequires:  openssl-devel >= 1.1.1, libcurl-devel >= 7.61, libmicrohttpd-dev
 BuildRequires:  krb5-devel libicu-devel libxcrypt-devel zlib-devel
 Requires:       postgresql%{pgmajorversion}-server >= %{pgversion}
 Requires:       %{sname} >= %{version}-%{release}
+Recommends:     postgresql%{pgmajorversion}-contrib
 
 %description
 pg_haops makes streaming replication highly available from inside the server.
