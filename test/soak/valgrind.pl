@@ -84,6 +84,16 @@ sub writes_gaps
 	return $error =~ m{<kind>SyscallParam</kind>} && $writer =~ m{/postgres$};
 }
 
+# PostgreSQL reorders its cache of regular expressions with memmove(). In a fortified build, valgrind takes that call
+# for a memcpy(), and reports an overlap whenever one of our queries matches a pattern.
+sub moves_cached_patterns
+{
+	my ($error) = @_;
+	my ($callee, $caller) = $error =~ m{<fn>([^<]*)</fn>}g;
+
+	return $error =~ m{<kind>Overlap</kind>} && $callee eq '__memcpy_chk' && $caller eq 'RE_compile_and_cache';
+}
+
 # One line for each error with a frame of ours: its kind, and the functions from the innermost.
 sub our_errors
 {
@@ -98,7 +108,7 @@ sub our_errors
 		my ($what) = $error =~ m{<(?:text|what)>([^<]*)<};
 
 		$what =~ s/ in loss record.*//;
-		if ($error !~ m{<obj>[^<]*/pg_haops(?:\.so)?</obj>} || writes_gaps($error))
+		if ($error !~ m{<obj>[^<]*/pg_haops(?:\.so)?</obj>} || writes_gaps($error) || moves_cached_patterns($error))
 		{
 			$others++;
 			next;
