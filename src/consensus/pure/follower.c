@@ -313,8 +313,8 @@ static bool
 may_resume(const HaNode *node)
 {
 	const HaHistoryEntry *last = ha_history_last(&node->hard.history);
-	bool same = last == NULL || last->term != node->hard.term ||
-		(last->tli == node->pg.tli && last->start == node->pg.replay_lsn);
+	bool same = last == NULL || last->term < node->hard.term ||
+		(last->term == node->hard.term && last->tli == node->pg.tli && last->start == node->pg.replay_lsn);
 
 	return node->hard.config.leader == node->hard.id && node->hard.config.version.term == node->hard.term &&
 		node->hard.voted_for == node->hard.id && node->leader == 0 && same;

@@ -177,10 +177,11 @@ adopt(HaLossBound *own, const HaLossBound *bound)
 void
 ha_loss_heartbeat(HaNode *node, const HaMessage *m)
 {
-	adopt(&node->bound, &m->bound);
+	/* A member that is being stopped still answers for a moment, and a deputy ends before the server starts. */
+	bool leaves = node->role != HA_ROLE_FOLLOWER || (node->pg.blocks & HA_BLOCK_BEING_COPIED) != 0;
 
-	/* A member that is being stopped still answers for a moment. */
-	node->left_early = node->role != HA_ROLE_FOLLOWER && node->bound.required.lsn != 0;
+	adopt(&node->bound, &m->bound);
+	node->left_early = leaves && node->bound.required.lsn != 0;
 	node->wait = (HaLossWait){.unfit = node->pg.told_blocks != 0 || node->pg.no_wal};
 }
 

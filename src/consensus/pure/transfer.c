@@ -6,9 +6,11 @@
 #include "consensus/pure/generation.h"
 #include "consensus/pure/leadership.h"
 #include "consensus/pure/loss_bound.h"
+#include "consensus/pure/round.h"
 
 #define TRANSFER_TIMEOUT_US (1000 * HA_US_PER_MS)
 #define TRANSFER_SENT_TIMEOUT_US (500 * HA_US_PER_MS)
+#define SLOW_DRAIN_US (5 * HA_US_PER_MS)
 
 /* R59: the member decides by its history. This keeps a request that must fail from ending the leader's sessions. */
 static bool
@@ -237,6 +239,19 @@ hand_over(HaNode *node, HaEffects *fx)
 	node->role_until_us = node->now.boot_us + TRANSFER_SENT_TIMEOUT_US;
 }
 
+/*
+ * R55: a commit in flight holds up the resignation, and may outlast the ha worker. None is acknowledged any more, so
+ * a last heartbeat can already name the final bound.
+ */
+static void
+send_bound_before_drain(HaNode *node, HaEffects *fx)
+{
+	if (node->now.boot_us < node->lost_us + SLOW_DRAIN_US)
+		ha_node_wake(node, node->lost_us + SLOW_DRAIN_US);
+	else if (ha_loss_require_all(node))
+		ha_round_send(node, fx);
+}
+
 void
 ha_transfer_progress(HaNode *node, HaEffects *fx)
 {
@@ -249,6 +264,8 @@ ha_transfer_progress(HaNode *node, HaEffects *fx)
 	/* Commits with synchronous_commit = off reach the disk only after the first resignation. */
 	if (node->role == HA_ROLE_RESIGNED && node->resigned_lsn != 0 && ha_loss_require_all(node))
 		send_resignation(node, fx, node->resigned_lsn);
+	if (node->role == HA_ROLE_RESIGNING && node->stopping && node->pg.state == HA_PG_PRIMARY)
+		send_bound_before_drain(node, fx);
 	if (node->role == HA_ROLE_RESIGNING || node->role == HA_ROLE_RESIGNED)
 	{
 		/* A commit that never ends must not exclude this member for ever. The others have heard of no resignation then.
