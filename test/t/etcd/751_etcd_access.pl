@@ -83,7 +83,7 @@ $cluster->until_ready('n1');
 
 kill 'STOP', relay_of('n2');
 until_reported('doctor', 'n2 cannot use etcd: the pg_haops relay process does not answer');
-like(haops('status'), qr/^3 /, 'the cluster is not ready then');
+until_reported('status', '^3 ');
 kill 'KILL', relay_of('n2');
 $cluster->until_ready('n1');
 

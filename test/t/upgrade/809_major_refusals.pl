@@ -108,6 +108,7 @@ sub runs_as_before
 	is($cluster->until_writable, 'n1', 'the same node leads');
 	is($cluster->running_major('n1'), 16, 'with the old version');
 	$cluster->until_replayed('n1', 'n2');
+	$cluster->until_ready('n1');
 	unlike($cluster->log_of('n2'), qr/pg_rewind|rewound|cloned/, 'its standby follows without a rewind');
 	is($writer->lost, 0, 'no acknowledged row is lost');
 	return;
