@@ -3,14 +3,12 @@
 #
 # Three nodes and a witness. The leadership goes to and fro between n1 and n2; their workers are new after each
 # demotion, because the server starts over. The workers of n3 and the witness live through all of it.
-# After each tenth switchover, when all has settled: their private memory (Private_Clean and Private_Dirty of
-# smaps_rollup: pages that no other process maps) and their open descriptors.
+# After each tenth switchover, when all has settled: their anonymous memory and their open descriptors.
+# Pages of files and of shared memory are left out, because they count as private whenever no other process maps them.
 #
-# Allowed, between the tenth switchover and any later one, are 128 kB: a page of the postmaster's or of shared memory
-# becomes private when it is touched, or when the last other process that mapped it ends, and the heap keeps what it
-# needed at its fullest; 64 kB come and go. What is lost with each message of a few a second is more within the two
-# minutes that 40 switchovers take. And one descriptor for each other member, for a connection that is just being made
-# anew.
+# Allowed, between the tenth switchover and any later one, are 128 kB, because the heap keeps what it needed at its
+# fullest. What is lost with each message of a few a second is more within the two minutes that 40 switchovers take. And
+# one descriptor for each other member, for a connection that is just being made anew.
 #
 use strict;
 use warnings;
@@ -19,6 +17,11 @@ use HaOps;
 use constant EVERY => 10;
 use constant ALLOWED_KB => 128;
 use constant ALLOWED_DESCRIPTORS => 3;
+
+# A connection's buffers are large and mostly untouched. In the heap, each new connection would touch other pages, which
+# looks like a leak until the whole heap is resident. These settings make malloc() map and unmap such buffers instead.
+local $ENV{MALLOC_MMAP_THRESHOLD_} = 16 * 1024;
+local $ENV{MALLOC_TOP_PAD_} = 0;
 
 my ($wanted) = @ARGV;
 my $begin = time;
@@ -39,7 +42,7 @@ sub find_workers
 	return;
 }
 
-# Private memory in kB and the number of open descriptors; dies when the process is gone.
+# Anonymous memory in kB and the number of open descriptors; dies when the process is gone.
 sub look_at
 {
 	my ($name) = @_;
@@ -48,7 +51,7 @@ sub look_at
 	open(my $in, '<', "/proc/$pid{$name}/smaps_rollup") or die "$name: $!\n";
 	while (<$in>)
 	{
-		$kb += $1 if /^Private_(?:Clean|Dirty):\s+(\d+) kB/;
+		$kb += $1 if /^Anonymous:\s+(\d+) kB/;
 	}
 	my @descriptors = glob "/proc/$pid{$name}/fd/*";
 	return ($kb, scalar @descriptors);
