@@ -76,6 +76,7 @@ $cluster->run_ok('pgbackrest', "--config=$dir/server.conf", qw(--stanza=s stanza
 $backup->sql("CREATE TABLE w AS SELECT 'first' AS who");
 $backup->start(@options);
 my $base = "$dir/store/backup/s/" . $backup->until_good(1)->{backup};
+$cluster->pass_time(1);    # pgBackRest notes a backup's end in whole seconds.
 $backup->sql("UPDATE w SET who = 'early'");
 my $early = $backup->now;
 my @segment = map { archive_all() } 1 .. 3;
