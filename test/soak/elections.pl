@@ -3,12 +3,12 @@
 #
 # Three nodes and a witness. The leadership goes to and fro between n1 and n2; their workers are new after each
 # demotion, because the server starts over. The workers of n3 and the witness live through all of it.
-# After each tenth switchover, when all has settled: their anonymous memory and their open descriptors.
-# Pages of files and of shared memory are left out, because they count as private whenever no other process maps them.
+# After every tenth switchover, the test reads their anonymous memory and counts their open descriptors. It ignores
+# pages of files and of shared memory, because those count as private whenever no other process maps them.
 #
-# Allowed, between the tenth switchover and any later one, are 128 kB, because the heap keeps what it needed at its
-# fullest. What is lost with each message of a few a second is more within the two minutes that 40 switchovers take. And
-# one descriptor for each other member, for a connection that is just being made anew.
+# After the tenth switchover, memory may grow by 128 kB, because the heap does not shrink from its largest size. Members
+# send a few messages a second, so a leak in each message exceeds this limit within 40 switchovers. The descriptors may
+# grow by one for each other member, because a connection may be opening just then.
 #
 use strict;
 use warnings;

@@ -83,7 +83,7 @@ $cluster->until_ready('n1');
 
 kill 'STOP', relay_of('n2');
 until_reported('doctor', 'n2 cannot use etcd: the pg_haops relay process does not answer');
-until_reported('status', '^3 ');
+until_reported('status', '^3 ');    # The exit status 3 means that the cluster is not ready.
 kill 'KILL', relay_of('n2');
 $cluster->until_ready('n1');
 
