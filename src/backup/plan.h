@@ -40,7 +40,7 @@ typedef struct HaPlan
 	bool past_end;			 /* no commit follows the target time */
 	int tablespace_count;	 /* that are created on the way */
 	char tablespace[HA_PLAN_TABLESPACES_MAX][HA_WAL_NAME_SIZE];
-	char *settings; /* HA_LEDGER_FILE at the target; NULL = as in the backup */
+	char *settings;		/* HA_LEDGER_FILE at the target; NULL = as in the backup */
 	char *saved_config; /* This is HA_SAVED_FILE at the target, or NULL if that is as in the backup. */
 } HaPlan;
 

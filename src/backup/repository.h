@@ -23,7 +23,7 @@ typedef struct HaStanza
 	char name[64];		   /* empty = the built-in engine */
 	char config[PATH_MAX]; /* empty = pgBackRest's default */
 	int repo;
-	int own_repo; /* the one that the directory remembers; 0 = the directory is new */
+	int own_repo;		 /* the one that the directory remembers; 0 = the directory is new */
 	const char *program; /* NULL = pgbackrest in PATH */
 } HaStanza;
 

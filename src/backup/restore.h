@@ -45,7 +45,7 @@ typedef struct HaRestore
 	unsigned max_prepared; /* of the backup */
 	HaUs heap_us;		   /* of a drill's search for lost pages */
 	int unindexed;		   /* tables in which that search cannot be complete */
-	int questions; /* of the operator's own, that a drill has asked */
+	int questions;		   /* of the operator's own, that a drill has asked */
 
 	HaTask server;
 	uint64_t role;		  /* ends the names of our roles in it */

@@ -58,8 +58,8 @@ typedef struct HaCommand
 	const char *synopsis; /* what may follow the name, for the help */
 	const char *help;	  /* one or more sentences */
 	const HaOption *options;
-	bool operands; /* words that are no options may follow "--" */
-	int words;	   /* or: so many must be there, before, between or after the options; with both, at least */
+	bool operands;	/* words that are no options may follow "--" */
+	int words;		/* or: so many must be there, before, between or after the options; with both, at least */
 	bool last_wins; /* an option may be given twice */
 } HaCommand;
 

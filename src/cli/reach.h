@@ -15,9 +15,9 @@ typedef struct HaReach
 	HaLocalPlaces places; /* data NULL = not given */
 	const char *through;
 	long timeout_s;
-	bool moved;			/* a state file that was made at another place is no fault (R2) */
-	bool needs_sql;		/* the command logs in to PostgreSQL, which a witness's key can't */
-	bool skips_archive; /* a switchover may leave a gap in the archive */
+	bool moved;				/* a state file that was made at another place is no fault (R2) */
+	bool needs_sql;			/* the command logs in to PostgreSQL, which a witness's key can't */
+	bool skips_archive;		/* a switchover may leave a gap in the archive */
 	bool allows_standalone; /* the command also works on a server that is no member */
 
 	/* What came of it. */

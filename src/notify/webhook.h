@@ -55,7 +55,7 @@ typedef struct HaWebhookMail
 	const char *const *to;
 	uint32_t to_count;
 	const char *second_password; /* tried when the login is refused; empty = none */
-	const char *auth; /* LOGIN, PLAIN, ...; empty = the best that both know */
+	const char *auth;			 /* LOGIN, PLAIN, ...; empty = the best that both know */
 } HaWebhookMail;
 
 typedef struct HaWebhookRequest
@@ -65,9 +65,9 @@ typedef struct HaWebhookRequest
 	const void *body; /* copied; of a mail: with all its headers and CRLF */
 	size_t body_bytes;
 	bool local;
-	const char *ca_file;	   /* empty or NULL = the system's */
-	const char *proxy;		   /* empty or NULL = none, as for the next three */
-	const char *user;		   /* of a mail server, or for HTTP Basic */
+	const char *ca_file; /* empty or NULL = the system's */
+	const char *proxy;	 /* empty or NULL = none, as for the next three */
+	const char *user;	 /* of a mail server, or for HTTP Basic */
 	const char *password;
 	const char *token;		   /* HTTP Bearer */
 	const HaWebhookMail *mail; /* NULL = a POST */

@@ -22,11 +22,11 @@ typedef struct HaRejoinOrder
 	HaLineage lineage; /* what the member found out; a marker comes before it */
 	bool anew;		   /* REWIND: only if the comparison with the present leader's history says so, too */
 	bool allow_clone;
-	bool auto_clone;  /* the same for a rewind that was begun, and can't be completed */
-	bool commanded;	  /* a person has asked for it, so WAL that can't be kept does not stop it */
-	bool stays;		  /* what was begun is tried again until it is done or interrupted */
+	bool auto_clone;	/* the same for a rewind that was begun, and can't be completed */
+	bool commanded;		/* a person has asked for it, so WAL that can't be kept does not stop it */
+	bool stays;			/* what was begun is tried again until it is done or interrupted */
 	bool changes_major; /* The programs are of the leader's version, and the data is not. */
-	HaUs patience_us; /* how long a leader is waited for */
+	HaUs patience_us;	/* how long a leader is waited for */
 } HaRejoinOrder;
 
 typedef enum HaRejoinResult

@@ -15,7 +15,7 @@
 
 typedef struct HaSettingsWishes
 {
-	const char *cluster; /* its name: becomes cluster_name; NULL = leave it */
+	const char *cluster;		 /* its name: becomes cluster_name; NULL = leave it */
 	char sql_host[HA_HOST_SIZE]; /* where to listen: "*" for a name, or behind NAT */
 	uint16_t sql_port;
 	const char *network; /* from where members connect: pg_hba's address fields, with commas */

@@ -31,9 +31,9 @@ typedef struct HaWebTexts
 typedef struct HaWebSettings
 {
 	char host[HA_HOST_SIZE];
-	uint16_t port;			 /* 0 = nothing is served */
-	unsigned parts;			 /* HA_WEB_... */
-	bool unknown_part;		 /* one more was named */
+	uint16_t port;	   /* 0 = nothing is served */
+	unsigned parts;	   /* HA_WEB_... */
+	bool unknown_part; /* one more was named */
 	char cluster[64];
 	char data[PATH_MAX];
 	char cert_file[PATH_MAX]; /* empty = no TLS */

@@ -77,14 +77,14 @@ typedef struct SimPg
 	uint32_t rejoin_leader; /* host, SIM_HOSTS_MAX = unknown */
 	HaTerm rejoin_term;		/* term in which it was decided */
 	uint32_t rejoin_tries;
-	int consistent_at; /* record that replay must reach before the data is whole, -1 = it is whole */
-	int held_before;   /* the last record before a promotion by hand, -1 = none since it was whole */
-	bool waiting;	   /* STARTING: all local WAL is replayed, more is needed to be whole */
-	bool half_done;	   /* a rewind or clone was interrupted: it must be done again */
-	bool stopping;	   /* a clean stop: the shutdown checkpoint is still to come */
-	bool shut_down;	   /* Its WAL ends with the shutdown checkpoint of a primary. */
+	int consistent_at;	/* record that replay must reach before the data is whole, -1 = it is whole */
+	int held_before;	/* the last record before a promotion by hand, -1 = none since it was whole */
+	bool waiting;		/* STARTING: all local WAL is replayed, more is needed to be whole */
+	bool half_done;		/* a rewind or clone was interrupted: it must be done again */
+	bool stopping;		/* a clean stop: the shutdown checkpoint is still to come */
+	bool shut_down;		/* Its WAL ends with the shutdown checkpoint of a primary. */
 	bool changes_major; /* The operator has asked for this clone, which may be of another generation. */
-	SimUs down_for;	   /* after DYING: how long until the service manager starts it */
+	SimUs down_for;		/* after DYING: how long until the service manager starts it */
 	SimStream stream;
 	SimSlot slot[SIM_HOSTS_MAX];
 } SimPg;

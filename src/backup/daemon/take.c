@@ -40,8 +40,8 @@ typedef struct Take
 	const HaBackupServer *server;
 	const HaRepository *repository;
 	const HaBackup *parent;
-	bool fresh; /* it is to begin after a new checkpoint */
-	bool plain; /* not compressed on its way: not asked for, the source can't, or a try has failed */
+	bool fresh;			 /* it is to begin after a new checkpoint */
+	bool plain;			 /* not compressed on its way: not asked for, the source can't, or a try has failed */
 	char bad_pages[512]; /* of the last try; empty = it did not fail by checksums */
 	bool accepts_bad_pages;
 	HaBackup backup;

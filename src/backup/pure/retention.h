@@ -16,7 +16,7 @@ typedef struct HaBackupChain
 	int64_t ended_us;	/* by the cluster's */
 	bool usable;
 	bool behind_fork;
-	bool proven; /* a drill of one of its backups has passed */
+	bool proven;	 /* a drill of one of its backups has passed */
 	bool last_sound; /* the newest one without damaged pages: it stays */
 } HaBackupChain;
 

@@ -17,6 +17,7 @@
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "pgtools/pure/wal_reader.h"
+#include "runtime/server/hook.h"
 #include "runtime/server/wal_format.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
@@ -151,6 +152,5 @@ object_access(ObjectAccessType access, Oid class_id, Oid object_id, int column, 
 void
 ha_drop_record_install(void)
 {
-	prev_object_access = object_access_hook;
-	object_access_hook = object_access;
+	HA_HOOK_INSTALL(object_access_hook, object_access, prev_object_access);
 }

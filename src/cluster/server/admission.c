@@ -24,6 +24,7 @@
 #include "runtime/server/guc_monitor.h"
 #include "fence/server/holders.h"
 #include "rejoin/server/listing.h"
+#include "runtime/server/hook.h"
 #include "settings/server/logins.h"
 #include "fence/server/sessions.h"
 #include "runtime/server/shmem.h"
@@ -296,8 +297,7 @@ admit_backup_server(void)
 		SetConfigOption("application_name", HA_LOGIN_BACKUP, PGC_USERSET, PGC_S_OVERRIDE);
 	keep_formats();
 	RegisterXactCallback(watch_backup_server, NULL);
-	prev_object_access = object_access_hook;
-	object_access_hook = watch_objects;
+	HA_HOOK_INSTALL(object_access_hook, watch_objects, prev_object_access);
 	SetConfigOption("local_preload_libraries", "", PGC_BACKEND, PGC_S_OVERRIDE);
 	SetConfigOption("log_parameter_max_length", "0", PGC_SUSET, PGC_S_OVERRIDE);
 	/* A sender that waits for its reader answers no barrier: DROP DATABASE, and its replay, would wait with it. */
@@ -353,10 +353,7 @@ authenticated(Port *port, int status)
 		GetConfigOption("pg_stat_statements.track", true, false) != NULL)
 		SetConfigOption("pg_stat_statements.track", "none", PGC_SUSET, PGC_S_OVERRIDE);
 	if (am_walsender && (ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0))
-	{
-		prev_log = emit_log_hook;
-		emit_log_hook = watch_skipped;
-	}
+		HA_HOOK_INSTALL(emit_log_hook, watch_skipped, prev_log);
 	if (am_db_walsender)
 	{
 		refuse_without_lease();
@@ -397,7 +394,6 @@ authenticated(Port *port, int status)
 void
 ha_admission_install(void)
 {
-	prev_authentication = ClientAuthentication_hook;
-	ClientAuthentication_hook = authenticated;
+	HA_HOOK_INSTALL(ClientAuthentication_hook, authenticated, prev_authentication);
 	ha_usability_install();
 }

@@ -10,6 +10,8 @@
 #include "libpq/libpq-be.h"
 #include "pgtools/login.h"
 #include "replication/walsender.h"
+#include "runtime/server/hook.h"
+#include "runtime/server/process_kind.h"
 #include "settings/server/shmem.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
@@ -34,7 +36,7 @@ is_own_role(const char *role)
 static void
 note_rejection(ErrorData *error)
 {
-	const Port *port = MyProcPort;
+	const Port *port = ha_process_has_connection() ? MyProcPort : NULL;
 
 	if (error->elevel == FATAL && error->sqlerrcode == ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION && port != NULL &&
 		ha_shmem != NULL && ClientAuthInProgress && !am_walsender && port->hba != NULL &&
@@ -54,7 +56,8 @@ note_rejection(ErrorData *error)
 static void
 note_admission(XactEvent event, void *arg)
 {
-	if (event != XACT_EVENT_PRE_COMMIT || !IsInitProcessingMode() || MyBackendType != B_BACKEND)
+	if (event != XACT_EVENT_PRE_COMMIT || !IsInitProcessingMode() || MyBackendType != B_BACKEND ||
+		!ha_process_has_connection())
 		return;
 	pg_atomic_write_u32(&ha_cluster_shmem->logged_in_pid[ha_my_proc_number()], MyProcPid);
 	if (TimestampDifferenceExceeds(MyStartTimestamp, GetCurrentTimestamp(), LASTING_MS) ||
@@ -65,8 +68,7 @@ note_admission(XactEvent event, void *arg)
 void
 ha_blocked_logins_install(void)
 {
-	prev_emit_log_hook = emit_log_hook;
-	emit_log_hook = note_rejection;
+	HA_HOOK_INSTALL(emit_log_hook, note_rejection, prev_emit_log_hook);
 	RegisterXactCallback(note_admission, NULL);
 }
 

@@ -12,6 +12,7 @@
 #include "common/clock.h"
 #include "libpq/libpq-be.h"
 #include "pooler/refusal.h"
+#include "runtime/server/process_kind.h"
 #include "runtime/server/requests.h"
 #include "runtime/server/shmem.h"
 #include "runtime/server/workers.h"
@@ -135,7 +136,7 @@ static text *
 ask(const HaStatus *status, HaRequest *request)
 {
 	const HaMember *member = ha_config_member(&status->config, request->member.id);
-	const char *host = MyProcPort != NULL ? MyProcPort->remote_host : NULL;
+	const char *host = ha_process_has_connection() ? MyProcPort->remote_host : NULL;
 	HaEventRecord event;
 	HaReply reply;
 

@@ -350,7 +350,6 @@ ha_preflight_install(void (*renew_files)(char *const *arguments, char *config_di
 {
 	/* First in, last out: at the end everything of the server is gone but its lock file. */
 	on_proc_exit(at_the_end, (Datum) 0);
-	ha_stops_install();
 	strlcpy(config_directory, ConfigFileName, sizeof(config_directory));
 	get_parent_directory(config_directory);
 	argument_count = ha_arguments_load(arguments, config_directory);
@@ -362,7 +361,6 @@ ha_preflight_install(void (*renew_files)(char *const *arguments, char *config_di
 	ha_preflight_member = ha_local_is_of_member(DataDir, ConfigFileName);
 	if (ha_preflight_member)
 	{
-		ha_stops_of_member();
 		ha_hosts_install();
 		refuse_in_backups(ha_guc_key_file);
 		refuse_in_backups(ha_guc_state_directory);
@@ -430,6 +428,7 @@ ha_preflight_before_recovery(void)
 	wish.there = false;
 	if (!ha_preflight_member || IsUnderPostmaster)
 		return;
+	ha_stops_install();
 	before_shmem_exit(keep_from_shmem, (Datum) 0);
 	ha_guc_state_path(NULL, directory);
 	ha_copy_require_state();

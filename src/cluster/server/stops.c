@@ -20,7 +20,6 @@
 
 static struct sigaction usual[NSIG]; /* PostgreSQL's own handlers */
 static volatile sig_atomic_t asked = false;
-static bool of_member = false;
 static timer_t patience; /* gone when the postmaster becomes another program */
 static bool has_patience = false;
 
@@ -28,7 +27,7 @@ static bool has_patience = false;
 static void
 stop(int number, siginfo_t *info, void *context)
 {
-	int how = number == SIGTERM && of_member ? SIGINT : number;
+	int how = number == SIGTERM ? SIGINT : number;
 
 	asked = true;
 	ha_call_handler(&usual[how], how, info, context);
@@ -51,8 +50,12 @@ void
 ha_stops_install(void)
 {
 	const int stops[] = {SIGTERM, SIGINT, SIGQUIT};
+	static bool installed = false;
 	struct sigaction action;
 
+	if (installed)
+		return;
+	installed = true;
 	for (size_t i = 0; i < lengthof(stops); i++)
 	{
 		sigaction(stops[i], NULL, &usual[stops[i]]);
@@ -68,12 +71,6 @@ ha_stops_install(void)
 								&patience) == 0;
 	action.sa_sigaction = stop_to_rejoin;
 	sigaction(SIGUSR2, &action, NULL);
-}
-
-void
-ha_stops_of_member(void)
-{
-	of_member = true;
 }
 
 bool

@@ -13,11 +13,11 @@
 
 #include <stdbool.h>
 
-/* In _PG_init, in the postmaster: PostgreSQL has set its own handlers by then. */
+/*
+ * In a member's postmaster, when all libraries are preloaded: one that wrapped our handlers with pqsignal() would call
+ * itself without end. Only the first call has an effect.
+ */
 extern void ha_stops_install(void);
-
-/* The same, once it is known that the server is a member's. */
-extern void ha_stops_of_member(void);
 
 /* Of the postmaster: has somebody other than the ha worker told it to stop? */
 extern bool ha_stops_asked(void);

@@ -16,6 +16,8 @@
 #include "pgtools/pgconn.h"
 #include "libpq/libpq-be.h"
 #include "runtime/server/guc.h"
+#include "runtime/server/hook.h"
+#include "runtime/server/process_kind.h"
 #include "runtime/server/shmem.h"
 #include "utils/memutils.h"
 
@@ -41,7 +43,7 @@ note_failed_login(ErrorData *error)
 {
 	int category = ERRCODE_TO_CATEGORY(error->sqlerrcode);
 
-	if (error->elevel == FATAL && MyProcPort != NULL && ha_shmem != NULL && !login_complete() &&
+	if (error->elevel == FATAL && ha_process_has_connection() && ha_shmem != NULL && !login_complete() &&
 		(category == ERRCODE_SYSTEM_ERROR || category == ERRCODE_INTERNAL_ERROR))
 	{
 		uint32 token = pg_atomic_read_u32(&ha_cluster_shmem->login_test_token);
@@ -71,8 +73,7 @@ note_successful_login(XactEvent event, void *arg)
 void
 ha_usability_install(void)
 {
-	prev_emit_log_hook = emit_log_hook;
-	emit_log_hook = note_failed_login;
+	HA_HOOK_INSTALL(emit_log_hook, note_failed_login, prev_emit_log_hook);
 	RegisterXactCallback(note_successful_login, NULL);
 	ha_blocked_logins_install();
 }

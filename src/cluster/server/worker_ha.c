@@ -187,7 +187,6 @@ make_resignation(HaResignReason reason)
 	HaUs begin_us = ha_clock_now().boot_us;
 	HaUs now_us = begin_us;
 
-	ha_gate_close_lease();
 	set = make_wait_set(false);
 	ha_engine_resign(engine, reason);
 	for (;;)
@@ -227,6 +226,8 @@ end(HaResignReason reason)
 	HaGateView view;
 
 	pg_atomic_write_u32(&ha_replication_shmem->stopped_with_lease, ha_gate_look(&view) == HA_GATE_OPEN);
+	ha_gate_close_lease();
+	ha_sessions_release_workers();
 	if (engine != NULL)
 	{
 		make_resignation(reason);
@@ -313,6 +314,7 @@ ha_worker_ha_main(Datum arg)
 	pqsignal(SIGQUIT, on_sigquit);
 	BackgroundWorkerUnblockSignals();
 	ha_shmem_attach(&ha_shmem->ha_proc);
+	pg_atomic_write_u32(&ha_fence_shmem->stopping, 0);
 
 	turn = AllocSetContextCreate(TopMemoryContext, "pg_haops turn", ALLOCSET_SMALL_SIZES);
 	MemoryContextSwitchTo(turn);

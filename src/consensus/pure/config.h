@@ -70,8 +70,7 @@ typedef struct HaConfig
 	HaTerm checkpoint_term; /* the leader of this term has completed a checkpoint: other members may be rewound (R38) */
 	HaTerm forced_term;		/* last term in which an operator made a member the leader, 0 = none (R42) */
 
-	uint8_t
-		seal[HA_SEAL_SIZE]; /* proves all that to members with data (seal.h); nothing in the core looks at it */
+	uint8_t seal[HA_SEAL_SIZE]; /* proves all that to members with data (seal.h); nothing in the core looks at it */
 } HaConfig;
 
 /* -1, 0 or 1. */

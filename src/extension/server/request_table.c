@@ -14,6 +14,8 @@
 #include "notify/server/channel_admin.h"
 #include "pgtools/login.h"
 #include "pgtools/schema.h"
+#include "runtime/server/hook.h"
+#include "runtime/server/process_kind.h"
 #include "settings/server/auth_files.h"
 #include "settings/server/ledger_record.h"
 #include "settings/server/logins.h"
@@ -79,7 +81,7 @@ static bool
 is_permitted(const Request *request)
 {
 	return request->permitted == ANY_ROLE ||
-		(MyProcPort != NULL && MyProcPort->user_name != NULL && ha_login_is_role(MyProcPort->user_name)) ||
+		(ha_process_has_connection() && MyProcPort->user_name != NULL && ha_login_is_role(MyProcPort->user_name)) ||
 		(request->permitted == MEMBERS_AND_SUPERUSERS && superuser());
 }
 
@@ -170,12 +172,13 @@ process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, Proc
 {
 	if (context != PROCESS_UTILITY_TOPLEVEL || !IsA(pstmt->utilityStmt, DoStmt) ||
 		!carry_out((const DoStmt *) pstmt->utilityStmt))
-		prev_process_utility(pstmt, query, read_only_tree, context, params, environment, dest, completion);
+		(prev_process_utility != NULL ? prev_process_utility : standard_ProcessUtility)(pstmt, query, read_only_tree,
+																						context, params, environment,
+																						dest, completion);
 }
 
 void
 ha_request_table_install(void)
 {
-	prev_process_utility = ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = process_utility;
+	HA_HOOK_INSTALL(ProcessUtility_hook, process_utility, prev_process_utility);
 }

@@ -14,6 +14,7 @@
 #include "fence/server/gate.h"
 #include "fence/server/holders.h"
 #include "runtime/server/guc.h"
+#include "runtime/server/process_kind.h"
 #include "tcop/dest.h"
 #include "tcop/tcopprot.h"
 
@@ -40,6 +41,7 @@ flushes_first(const HaGate *gate, HaLsn lsn)
 bool
 ha_acknowledge_judge(HaPermit *permit, HaLsn lsn)
 {
+	bool patient = ha_process_is_foreign_worker();
 	HaUs deadline_us = 0;
 	long poll_ms = 1;
 
@@ -63,7 +65,7 @@ ha_acknowledge_judge(HaPermit *permit, HaLsn lsn)
 		}
 		ha_gate_enter(HA_IN_FLIGHT_JUDGING);
 		verdict = ha_gate_look(&view);
-		if (verdict == HA_GATE_CLOSED || view.gate.term != permit->term)
+		if (!patient && (verdict == HA_GATE_CLOSED || view.gate.term != permit->term))
 			return false;
 		*permit = ha_gate_permit(&view);
 		if (flushes_first(&view.gate, lsn))
@@ -80,12 +82,13 @@ ha_acknowledge_judge(HaPermit *permit, HaLsn lsn)
 		ha_gate_leave();
 
 		now_us = ha_clock_boot_us();
-		if (verdict == HA_GATE_OPEN && ha_gate_waits(&view.gate))
+		if (verdict == HA_GATE_OPEN ? ha_gate_waits(&view.gate) : patient)
 			deadline_us = 0;
 		else if (deadline_us == 0)
 			deadline_us = now_us +
 				Max(ha_guc_fence_wait_ms, verdict == HA_GATE_OPEN ? LAG_WAIT_MS_MIN : 0) * HA_US_PER_MS;
-		if (ProcDiePending || (deadline_us != 0 && now_us >= deadline_us) || !ha_gate_sleep(poll_ms))
+		if (ProcDiePending || (deadline_us != 0 && now_us >= deadline_us) ||
+			!(patient ? ha_gate_park : ha_gate_sleep)(poll_ms))
 			return false;
 		poll_ms = Min(poll_ms * 2, QUORUM_POLL_MS_MAX);
 	}
@@ -153,7 +156,7 @@ close_connection(bool client)
 	ProcDiePending = true;
 	InterruptPending = true;
 	PqCommMethods = &muted; /* also of a worker that answers through a queue */
-	if (MyProcPort == NULL)
+	if (!ha_process_has_connection())
 		return;
 	shutdown(MyProcPort->sock, SHUT_WR);
 	if (client)
@@ -164,7 +167,7 @@ void
 ha_acknowledge_refuse(bool told, bool client)
 {
 	ha_gate_leave(); /* the warning may wait for a client that does not read, and every later gate would wait with it */
-	if (MyProcPort != NULL && pq_is_send_pending())
+	if (ha_process_has_connection() && pq_is_send_pending())
 		close_connection(client); /* first: what is waiting in the buffer would leave with the warning */
 	if (told)
 		pg_atomic_fetch_add_u64(&ha_fence_shmem->unacknowledged, 1);

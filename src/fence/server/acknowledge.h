@@ -20,6 +20,9 @@
  * alone decides. On return the process judges a commit in flight (gate.h): the caller calls ha_gate_leave(), or
  * ha_acknowledge_hold().
  *
+ * Another extension's worker waits for the lease of any term, because it might never be started again. Its commit is
+ * safe then: a server that has stayed a primary has not been rewound.
+ *
  * *permit: that under which the commit was admitted; then that by which it was decided.
  */
 extern bool ha_acknowledge_judge(HaPermit *permit, HaLsn lsn);

@@ -36,6 +36,8 @@
 #include "runtime/server/guc.h"
 #include "fence/server/publisher.h"
 #include "fence/server/writes.h"
+#include "runtime/server/hook.h"
+#include "runtime/server/process_kind.h"
 #include "runtime/server/wal_format.h"
 #include "storage/ipc.h"
 #include "tcop/dest.h"
@@ -56,15 +58,13 @@ static struct
 	bool synchronous;			/* it was admitted in synchronous mode */
 	bool synchronous_raised;
 	int synchronous_saved;
-	volatile sig_atomic_t cancel_ignored;
-	volatile sig_atomic_t cancel_came;
+	bool cancel_blocked;
+	bool reloaded; /* The wait has read the configuration, and the worker must still learn of that. */
 } current;
-
-static struct sigaction cancel_saved; /* on_cancel() wraps this handler, which is PostgreSQL's. */
 
 static bool keeps_records = false; /* see ha_fence_keeps_records() */
 static ProcessUtility_hook_type prev_process_utility_hook = NULL;
-static ProcessUtility_hook_type others_process_utility_hook = NULL;
+static ProcessUtility_hook_type others_process_utility = NULL;
 
 /* ---- Refusals ---- */
 
@@ -116,7 +116,7 @@ ha_refusal_for_lag(void)
 static bool
 has_client(void)
 {
-	return MyProcPort != NULL && whereToSendOutput == DestRemote;
+	return ha_process_has_connection() && whereToSendOutput == DestRemote;
 }
 
 /* ---- Before the commit record ---- */
@@ -129,39 +129,23 @@ set_synchronous_commit(int level)
 	synchronous_commit = level;
 }
 
-static void
-on_cancel(int number, siginfo_t *info, void *context)
+/* Returns whether SIGINT was blocked before. The signal's handler stays whichever library's it is. */
+static bool
+mask_cancel(int how)
 {
-	if (current.cancel_ignored)
-		current.cancel_came = true;
-	else
-		ha_call_handler(&cancel_saved, number, info, context);
-}
+	sigset_t cancel;
+	sigset_t before;
 
-/*
- * The wrapper is installed once for a process, so that a commit makes no system call for it. A process that has no
- * handler cannot be cancelled, and needs no wrapper.
- */
-static void
-ignore_cancel(void)
-{
-	static bool wrapped = false;
-
-	if (!wrapped && sigaction(SIGINT, NULL, &cancel_saved) == 0 && cancel_saved.sa_handler != SIG_IGN &&
-		cancel_saved.sa_handler != SIG_DFL)
-	{
-		struct sigaction action = cancel_saved;
-
-		action.sa_sigaction = on_cancel;
-		action.sa_flags |= SA_SIGINFO;
-		wrapped = sigaction(SIGINT, &action, NULL) == 0;
-	}
-	current.cancel_ignored = true;
+	sigemptyset(&cancel);
+	sigaddset(&cancel, SIGINT);
+	sigprocmask(how, &cancel, &before);
+	return sigismember(&before, SIGINT) == 1;
 }
 
 /*
  * Synchronous mode: the wait for standbys can't be cancelled (R34, E6, E14), nor avoided by synchronous_commit (R35).
- * A cancel that came before is honoured now, while the transaction can still be aborted.
+ * A cancel that came before is honoured now, while the transaction can still be aborted. Another extension's worker can
+ * be cancelled, because a stop has no other way to end its wait; the fence then waits for the standbys instead.
  */
 static void
 harden(const HaGate *gate)
@@ -175,7 +159,7 @@ harden(const HaGate *gate)
 	}
 	if (ha_gate_waits(gate))
 	{
-		ignore_cancel();
+		current.cancel_blocked = !ha_process_is_foreign_worker() && !mask_cancel(SIG_BLOCK);
 		if (!current.irrevocable)
 			CHECK_FOR_INTERRUPTS();
 	}
@@ -186,15 +170,18 @@ soften(void)
 {
 	if (current.synchronous_raised)
 		set_synchronous_commit(current.synchronous_saved);
-	current.cancel_ignored = false;
-	if (current.cancel_came && SPI_inside_nonatomic_context())
-		raise(SIGINT); /* a procedure goes on after its COMMIT, and can be cancelled there */
+	if (!current.cancel_blocked)
+		return;
+	(void) mask_cancel(SIG_UNBLOCK);
+	if (!SPI_inside_nonatomic_context()) /* a procedure goes on after its COMMIT, and can be cancelled there */
+		QueryCancelPending = false;
 }
 
 /*
  * A session that ends, and removes its temporary tables, must not hold up a switchover. An error could disable a
- * subscription, so its worker waits until the lease is back or it is ended (sessions.h). The time counts from the end
- * of the lease: a client that comes later is sent on to the next leader at once.
+ * subscription, or end another extension's scheduler for good, so such a worker waits until the lease is back or it is
+ * ended (sessions.h). The time counts from the end of the lease: a client that comes later is sent on to the next
+ * leader at once.
  */
 static HaUs
 wait_until_us(HaUs now_us)
@@ -204,7 +191,9 @@ wait_until_us(HaUs now_us)
 
 	if (proc_exit_inprogress)
 		return now_us;
-	return IsLogicalWorker() && !current.irrevocable ? HA_US_NEVER : from_us + ha_guc_fence_wait_ms * HA_US_PER_MS;
+	if (ha_process_is_foreign_worker() && !current.irrevocable)
+		return HA_US_NEVER;
+	return from_us + ha_guc_fence_wait_ms * HA_US_PER_MS;
 }
 
 /*
@@ -224,13 +213,17 @@ enter(HaGateView *view)
 		if (open &&
 			(ha_guc_async_lag_limit_kb == 0 ||
 			 ha_holders_within_lag(view, GetXLogInsertRecPtr() + HA_HOLDERS_COMMIT_BYTES)))
+		{
+			ha_gate_unpark();
 			return true;
+		}
 		ha_gate_leave();
 		now_us = ha_clock_boot_us();
 		if (deadline_us == 0)
 			deadline_us = wait_until_us(now_us);
 		/* A switchover waits for the sessions that it ends: this commit must come before the end of its WAL. */
-		if (now_us >= deadline_us || (current.irrevocable && ProcDiePending) || !ha_gate_sleep(LEASE_POLL_MS))
+		if (now_us >= deadline_us || (current.irrevocable && ProcDiePending) ||
+			!(deadline_us == HA_US_NEVER ? ha_gate_park : ha_gate_sleep)(LEASE_POLL_MS))
 		{
 			if (current.irrevocable)
 				return false;
@@ -243,6 +236,7 @@ enter(HaGateView *view)
 		if (deadline_us == HA_US_NEVER && ConfigReloadPending) /* a higher limit is the operator's way out */
 		{
 			ConfigReloadPending = false;
+			current.reloaded = true;
 			ProcessConfigFile(PGC_SIGHUP);
 		}
 	}
@@ -317,7 +311,7 @@ is_internal(void)
 	static int backup_server = -1;
 
 	if (backup_server < 0)
-		backup_server = MyProcPort != NULL && strcmp(MyProcPort->user_name, HA_LOGIN_BACKUP) == 0;
+		backup_server = ha_process_has_connection() && strcmp(MyProcPort->user_name, HA_LOGIN_BACKUP) == 0;
 	return keeps_records || backup_server || MyBackendType == B_AUTOVAC_WORKER;
 }
 
@@ -339,7 +333,7 @@ before_commit(void)
 		set_synchronous_commit(SYNCHRONOUS_COMMIT_LOCAL_FLUSH);
 	}
 	current.last_commit_end = XactLastCommitEnd;
-	if (MyProcPort == NULL && IsLogicalWorker())
+	if (MyBgworkerEntry != NULL && IsLogicalWorker())
 		before_commit_of_applier();
 	if (writes())
 		admit();
@@ -428,6 +422,9 @@ static void
 forget(void)
 {
 	soften();
+	ha_gate_unpark();
+	if (current.reloaded)
+		ConfigReloadPending = true;
 	ha_writes_reliance = HA_RELIES_NOT;
 	memset(&current, 0, sizeof(current));
 }
@@ -497,7 +494,7 @@ process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, Proc
 	bool ends = is_kind(pstmt->utilityStmt, TRANS_STMT_COMMIT);
 	bool frequent = ends || is_kind(pstmt->utilityStmt, TRANS_STMT_BEGIN);
 	bool commits = ends && ha_fence_shmem != NULL && !IsAbortedTransactionBlockState();
-	ProcessUtility_hook_type next = frequent ? others_process_utility_hook : prev_process_utility_hook;
+	ProcessUtility_hook_type next = frequent ? others_process_utility : prev_process_utility_hook;
 
 	if (!frequent && ha_fence_shmem != NULL)
 		before_statement(pstmt->utilityStmt);
@@ -518,9 +515,8 @@ void
 ha_fence_install(ProcessUtility_hook_type others)
 {
 	RegisterXactCallback(on_transaction, NULL);
-	others_process_utility_hook = others;
-	prev_process_utility_hook = ProcessUtility_hook;
-	ProcessUtility_hook = process_utility;
+	others_process_utility = others;
+	HA_HOOK_INSTALL(ProcessUtility_hook, process_utility, prev_process_utility_hook);
 	ha_writes_install();
 }
 

@@ -10,6 +10,7 @@
 #include "access/xlog_internal.h"
 #include "common/clock.h"
 #include "fence/server/shmem.h"
+#include "postmaster/interrupt.h"
 #include "replication/syncrep.h"
 #include "runtime/server/guc.h"
 #include "storage/pmsignal.h"
@@ -263,6 +264,29 @@ ha_gate_sleep(long timeout_ms)
 	if (events & WL_LATCH_SET)
 		ResetLatch(MyLatch);
 	return (events & WL_POSTMASTER_DEATH) == 0;
+}
+
+static bool parked = false;
+
+bool
+ha_gate_park(long timeout_ms)
+{
+	if (!parked && my_in_flight() != NULL)
+	{
+		parked = true;
+		pg_atomic_write_u32(&my_in_flight()->parked, 1);
+	}
+	return ha_gate_sleep(timeout_ms) && !ShutdownRequestPending && pg_atomic_read_u32(&ha_fence_shmem->stopping) == 0;
+}
+
+void
+ha_gate_unpark(void)
+{
+	if (!parked)
+		return;
+	parked = false;
+	pg_atomic_write_u32(&my_in_flight()->parked, 0);
+	SetLatch(MyLatch); /* What set the latch during the wait was meant for the worker's own loop. */
 }
 
 bool

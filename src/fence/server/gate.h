@@ -80,6 +80,13 @@ extern void ha_gate_leave(void);
 /* Of a commit that has to wait: sleeps until the latch is set or the time is up. False when the postmaster is gone. */
 extern bool ha_gate_sleep(long timeout_ms);
 
+/*
+ * The same for another extension's worker, which waits without a deadline and counts as parked until ha_gate_unpark().
+ * Such a worker may take SIGTERM in a way that we cannot see, so the result is also false when the server stops.
+ */
+extern bool ha_gate_park(long timeout_ms);
+extern void ha_gate_unpark(void);
+
 /* Does the commit of this process sleep there, or in PostgreSQL's own wait for standbys? */
 extern bool ha_gate_holds_up(const PGPROC *proc);
 

@@ -15,7 +15,10 @@
 #include "libpq/libpq-be.h"
 #include "replication/logicalworker.h"
 #include "fence/server/gate.h"
+#include "runtime/server/hook.h"
+#include "runtime/server/process_kind.h"
 #include "storage/ipc.h"
+#include "tcop/tcopprot.h"
 
 /* In an entry beside the pid: the client knows that the session can't write. */
 #define TOLD 0x80000000u
@@ -123,29 +126,22 @@ ha_sessions_see_drop(void)
 				 errdetail("The session's temporary objects are left to the next leader's autovacuum.")));
 }
 
-static struct sigaction terminate; /* PostgreSQL's handler */
-
 static void
-on_terminate(int number, siginfo_t *info, void *context)
+on_terminate(SIGNAL_ARGS)
 {
 	int saved = errno;
 
 	if (MyProc != NULL && MyProc->wait_event_info == WAIT_EVENT_CLIENT_WRITE)
 		shutdown(MyProcPort->sock, SHUT_RDWR);
 	errno = saved;
-	ha_call_handler(&terminate, number, info, context);
+	die(HA_SIGNAL_ARGUMENTS);
 }
 
+/* A library that the session loads later may wrap this handler, which is safe only if both use pqsignal(). */
 void
 ha_sessions_make_endable(void)
 {
-	struct sigaction action;
-
-	sigaction(SIGTERM, NULL, &terminate);
-	action = terminate;
-	action.sa_sigaction = on_terminate;
-	action.sa_flags |= SA_SIGINFO;
-	sigaction(SIGTERM, &action, NULL);
+	pqsignal(SIGTERM, on_terminate);
 }
 
 /*
@@ -179,7 +175,7 @@ name_the_next_leader(ErrorData *error)
 	const HaMember *next = NULL;
 
 	if (error->elevel == FATAL && error->sqlerrcode == ERRCODE_ADMIN_SHUTDOWN && error->detail == NULL &&
-		MyProcPort != NULL && is_silent() && ha_shmem_status(&status))
+		ha_process_has_connection() && is_silent() && ha_shmem_status(&status))
 		next = ha_config_member(&status.config, status.target);
 	if (next != NULL)
 		error->detail = psprintf("This server hands the leadership over to member \"%s\" at %s, port %u.", next->name,
@@ -191,14 +187,14 @@ name_the_next_leader(ErrorData *error)
 static const char *
 show_read_only(void)
 {
-	return XactReadOnly || (MyProcPort != NULL && is_fenced()) ? "on" : "off";
+	return XactReadOnly || (ha_process_has_connection() && is_fenced()) ? "on" : "off";
 }
 
 /* The greeting takes its value from here, too (ReportGUCOption(), 15 to 19; 068_clients_move.pl). */
 static const char *
 show_default_read_only(void)
 {
-	return DefaultXactReadOnly || (MyProcPort != NULL && is_fenced()) ? "on" : "off";
+	return DefaultXactReadOnly || (ha_process_has_connection() && is_fenced()) ? "on" : "off";
 }
 
 void
@@ -207,8 +203,7 @@ ha_sessions_install(void)
 	*ha_bool_show_hook("transaction_read_only") = show_read_only;
 	*ha_bool_show_hook("default_transaction_read_only") = show_default_read_only;
 	RegisterXactCallback(see_transaction, NULL);
-	prev_emit_log_hook = emit_log_hook;
-	emit_log_hook = name_the_next_leader;
+	HA_HOOK_INSTALL(emit_log_hook, name_the_next_leader, prev_emit_log_hook);
 }
 
 /* ---- Of the ha worker ---- */
@@ -239,7 +234,7 @@ end_sessions(bool all)
 
 /*
  * Workers of extensions are not ended, because some would never start again. But their commits would be refused, so
- * what they are writing is cancelled. Returns how many still write.
+ * what they are writing is cancelled, unless they already wait at the gate. Returns how many still write.
  */
 static int
 cancel_writers(void)
@@ -252,7 +247,8 @@ cancel_writers(void)
 		pid_t pid = proc->pid;
 
 		if (pid != 0 && TransactionIdIsValid(proc->xid) &&
-			pg_atomic_read_u32(&ha_fence_shmem->in_flight[i].session) == 0 && kill(pid, SIGINT) == 0)
+			pg_atomic_read_u32(&ha_fence_shmem->in_flight[i].session) == 0 &&
+			pg_atomic_read_u32(&ha_fence_shmem->in_flight[i].parked) == 0 && kill(pid, SIGINT) == 0)
 			count++;
 	}
 	return count;
@@ -262,6 +258,21 @@ bool
 ha_sessions_end_all(void)
 {
 	return end_sessions(true) + cancel_writers() == 0;
+}
+
+void
+ha_sessions_release_workers(void)
+{
+	pg_atomic_write_u32(&ha_fence_shmem->stopping, 1);
+	for (int i = 0; i < MaxBackends; i++)
+	{
+		volatile PGPROC *proc = &ProcGlobal->allProcs[i];
+		pid_t pid = proc->pid;
+
+		if (pid != 0 && pg_atomic_read_u64(&ha_fence_shmem->in_flight[i].word) != 0 &&
+			pg_atomic_read_u32(&ha_fence_shmem->in_flight[i].session) == 0)
+			(void) kill(pid, SIGINT);
+	}
 }
 
 /* ---- Of the maintenance worker ---- */

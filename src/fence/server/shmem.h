@@ -44,6 +44,7 @@ typedef union HaInFlight
 
 		/* End of the last user's commit that a process in this place has acknowledged. */
 		pg_atomic_uint64 commit_lsn;
+		pg_atomic_uint32 parked; /* 1 = a worker that writes nothing until the gate is open (gate.h) */
 	};
 	char pad[PG_CACHE_LINE_SIZE];
 } HaInFlight;
@@ -55,6 +56,7 @@ typedef struct HaFenceShmem
 	HaOwners owners[2];
 	pg_atomic_uint64 majority_until_us; /* BOOTTIME: as the lease, but from the election on (sessions.c) */
 	pg_atomic_uint64 required_lsn;		/* ha_loss_required_lsn() */
+	pg_atomic_uint32 stopping;			/* 1 = the ha worker has been told to end (sessions.h) */
 
 	/* Mostly written by the maintenance worker. */
 	pg_atomic_uint32 election_timeout_ms;

@@ -9,6 +9,7 @@
 #include "catalog/pg_proc.h"
 #include "executor/executor.h"
 #include "fence/server/sessions.h"
+#include "runtime/server/hook.h"
 #include "tcop/utility.h"
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
@@ -116,8 +117,6 @@ executor_finish(QueryDesc *query)
 void
 ha_writes_install(void)
 {
-	prev_object_access_hook = object_access_hook;
-	object_access_hook = object_access;
-	prev_executor_finish_hook = ExecutorFinish_hook;
-	ExecutorFinish_hook = executor_finish;
+	HA_HOOK_INSTALL(object_access_hook, object_access, prev_object_access_hook);
+	HA_HOOK_INSTALL(ExecutorFinish_hook, executor_finish, prev_executor_finish_hook);
 }

@@ -14,6 +14,7 @@
 #include "jobs/server/launch.h"
 #include "libpq/libpq.h"
 #include "libpq/pqformat.h"
+#include "runtime/server/process_kind.h"
 #include "runtime/server/workers.h"
 #include "storage/dsm.h"
 #include "storage/ipc.h"
@@ -102,7 +103,7 @@ pause_briefly(void)
 {
 	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, POLL_MS, PG_WAIT_EXTENSION);
 	ResetLatch(MyLatch);
-	if (MyProcPort != NULL && !pq_check_connection())
+	if (ha_process_has_connection() && !pq_check_connection())
 		ClientConnectionLost = InterruptPending = true;
 	CHECK_FOR_INTERRUPTS();
 }

@@ -6,8 +6,8 @@
 #ifndef HA_NOTIFY_SERVER_GUC_SENDER_H
 #define HA_NOTIFY_SERVER_GUC_SENDER_H
 
-extern int ha_guc_language;				 /* pg_haops.language, a HaLanguage */
-extern char *ha_guc_channel_directory;	 /* pg_haops.channel_directory; empty: channels in the state directory */
+extern int ha_guc_language;			   /* pg_haops.language, a HaLanguage */
+extern char *ha_guc_channel_directory; /* pg_haops.channel_directory; empty: channels in the state directory */
 
 extern int ha_guc_monitor_stream_timeout_s;
 

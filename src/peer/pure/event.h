@@ -17,15 +17,15 @@
 
 /* Kinds below HA_EVENT_KIND_OTHER are HaNoteKind; a newer member may send kinds that this code has no name for. */
 #define HA_EVENT_KIND_OTHER 1000
-#define HA_EVENT_KIND_HOOK 1000		 /* a hook's program ended */
-#define HA_EVENT_KIND_ALERT 1001	 /* a message to people was sent, or could not be delivered (cluster_event) */
-#define HA_EVENT_KIND_SERVER 1002	 /* of the server: settings, slots, rejoin */
-#define HA_EVENT_KIND_PEER 1003		 /* of the connections between members */
-#define HA_EVENT_KIND_READINESS 1004 /* the next failure would not fail over (warning), or would again (info) */
-#define HA_EVENT_KIND_MEMBER 1005	 /* a member does not answer the leader (warning), or does again (info) */
-#define HA_EVENT_KIND_REQUEST 1006	 /* a change that somebody asked for, and who */
-#define HA_EVENT_KIND_PAGE 1007		 /* where a member serves its page (status/pure/members.h) */
-#define HA_EVENT_KIND_DRILL 1008	 /* a restore drill has passed */
+#define HA_EVENT_KIND_HOOK 1000			  /* a hook's program ended */
+#define HA_EVENT_KIND_ALERT 1001		  /* a message to people was sent, or could not be delivered (cluster_event) */
+#define HA_EVENT_KIND_SERVER 1002		  /* of the server: settings, slots, rejoin */
+#define HA_EVENT_KIND_PEER 1003			  /* of the connections between members */
+#define HA_EVENT_KIND_READINESS 1004	  /* the next failure would not fail over (warning), or would again (info) */
+#define HA_EVENT_KIND_MEMBER 1005		  /* a member does not answer the leader (warning), or does again (info) */
+#define HA_EVENT_KIND_REQUEST 1006		  /* a change that somebody asked for, and who */
+#define HA_EVENT_KIND_PAGE 1007			  /* where a member serves its page (status/pure/members.h) */
+#define HA_EVENT_KIND_DRILL 1008		  /* a restore drill has passed */
 #define HA_EVENT_KIND_FAILOVER_DRILL 1009 /* one has passed (info), or failed */
 #define HA_EVENT_KIND_MAX 65535
 

@@ -42,10 +42,10 @@ typedef struct HaStatus
 	HaId target; /* of a switchover under way */
 
 	/* What an operator should know besides */
-	bool two_keys;					 /* a change of the cluster's key has begun, and not ended */
-	bool lag_limited;				 /* a leader refuses commits, by pg_haops.async_lag_limit */
-	uint32_t pause_left_s;			 /* until a leader ends the pause by itself; 0 = never, or not known */
-	uint32_t outdated_databases;	 /* of a leader: where the extension is older than the library; protocol 3 */
+	bool two_keys;				 /* a change of the cluster's key has begun, and not ended */
+	bool lag_limited;			 /* a leader refuses commits, by pg_haops.async_lag_limit */
+	uint32_t pause_left_s;		 /* until a leader ends the pause by itself; 0 = never, or not known */
+	uint32_t outdated_databases; /* of a leader: where the extension is older than the library; protocol 3 */
 	char etcd_problem[HA_STATUS_PROBLEM_SIZE]; /* as this member sees it; empty = none; protocol 3 */
 	char raised[HA_NAME_SIZE];		 /* a setting that is higher than configured, for its WAL's sake; empty = none */
 	char cluster_name[HA_NAME_SIZE]; /* empty = not known */

@@ -13,7 +13,7 @@
 #define HA_LEDGER_FILE "pg_haops.conf" /* in the data directory */
 #define HA_LEDGER_VERSION "pg_haops.settings_version"
 #define HA_LEDGER_RECORD_HEAD "pg_haops settings 1" /* in the WAL, with its zero; then the file, with its zero */
-#define HA_LEDGER_SIZE 65536 /* with the closing zero; the oldest history gives way */
+#define HA_LEDGER_SIZE 65536						/* with the closing zero; the oldest history gives way */
 
 /* These names begin the lines that hold rules (auth_rules.h). They change as settings do, but are comments. */
 #define HA_LEDGER_HBA "#pg_hba.conf"

@@ -35,8 +35,8 @@ typedef enum HaWalKind
 {
 	HA_WAL_OTHER,
 	HA_WAL_COMMIT,
-	HA_WAL_INTERNAL, /* see HA_WAL_INTERNAL_TEXT */
-	HA_WAL_SETTINGS, /* the name is the text of HA_LEDGER_FILE */
+	HA_WAL_INTERNAL,	 /* see HA_WAL_INTERNAL_TEXT */
+	HA_WAL_SETTINGS,	 /* the name is the text of HA_LEDGER_FILE */
 	HA_WAL_SAVED_CONFIG, /* The name is a piece for ha_saved_add_piece(). */
 	HA_WAL_RESTORE_POINT,
 	HA_WAL_TABLESPACE,

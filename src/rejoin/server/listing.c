@@ -9,6 +9,7 @@
 #include "activity/query.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
+#include "runtime/server/hook.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "peer/pure/receiver.h"
@@ -101,6 +102,5 @@ executor_start(QueryDesc *query, int flags)
 void
 ha_listing_begin(void)
 {
-	prev_executor_start_hook = ExecutorStart_hook;
-	ExecutorStart_hook = executor_start;
+	HA_HOOK_INSTALL(ExecutorStart_hook, executor_start, prev_executor_start_hook);
 }

@@ -14,6 +14,7 @@
 #include "replication/server/orders.h"
 #include "replication/server/promotion.h"
 #include "replication/server/unlogged.h"
+#include "runtime/server/hook.h"
 #include "storage/pmsignal.h"
 #include "storage/spin.h"
 
@@ -154,8 +155,7 @@ void
 ha_standby_install(bool member)
 {
 	is_member = member;
-	prev_emit_log_hook = emit_log_hook;
-	emit_log_hook = emit_log;
+	HA_HOOK_INSTALL(emit_log_hook, emit_log, prev_emit_log_hook);
 }
 
 /* ---- What it is ---- */

@@ -11,6 +11,7 @@
 #include "access/xact.h"
 #include "commands/tablespace.h"
 #include "pgtools/login.h"
+#include "runtime/server/hook.h"
 #include "runtime/server/monitor_ask.h"
 #include "runtime/server/shmem.h"
 #include "replication/server/volumes.h"
@@ -144,6 +145,5 @@ process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, Proc
 void
 ha_tablespace_install(void)
 {
-	prev_process_utility_hook = ProcessUtility_hook;
-	ProcessUtility_hook = process_utility;
+	HA_HOOK_INSTALL(ProcessUtility_hook, process_utility, prev_process_utility_hook);
 }

@@ -440,6 +440,13 @@ ha_auth_file_free(HaAuthFile *read)
 #endif
 }
 
+/* The parameters that SIGNAL_ARGS declares, for a handler that calls another one. */
+#if PG_VERSION_NUM >= 190000
+#define HA_SIGNAL_ARGUMENTS postgres_signal_arg, pg_siginfo
+#else
+#define HA_SIGNAL_ARGUMENTS postgres_signal_arg
+#endif
+
 /* Calls a signal handler of PostgreSQL from one of ours. From 19 on it reads who has sent the signal. */
 static inline void
 ha_call_handler(const struct sigaction *action, int number, siginfo_t *info, void *context)

@@ -9,6 +9,7 @@
 #include "catalog/pg_class.h"
 #include "executor/executor.h"
 #include "jit/jit.h"
+#include "runtime/server/hook.h"
 #include "utils/lsyscache.h"
 
 static ExecutorStart_hook_type prev_executor_start_hook = NULL;
@@ -41,6 +42,5 @@ executor_start(QueryDesc *query, int flags)
 void
 ha_no_jit_install(void)
 {
-	prev_executor_start_hook = ExecutorStart_hook;
-	ExecutorStart_hook = executor_start;
+	HA_HOOK_INSTALL(ExecutorStart_hook, executor_start, prev_executor_start_hook);
 }

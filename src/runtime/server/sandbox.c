@@ -23,6 +23,7 @@
 #include HA_TABLE_HOOK_HEADER
 #include "catalog/namespace.h"
 #include "catalog/pg_authid.h"
+#include "runtime/server/hook.h"
 #include "runtime/server/ranges.h"
 #include "runtime/server/reach.h"
 #include "utils/acl.h"
@@ -45,7 +46,7 @@ static ExecutorStart_hook_type saved_start = NULL;
 static ha_table_hook_type saved_table = NULL;
 static bool analyzing = false;	 /* the query is neither planned nor started yet */
 static bool of_stranger = false; /* a query is being planned that reads a table of a third role */
-static int depth = 0;			 /* a rule may call haops.preview_alert() */
+static int depth = 0;			 /* At 0 the hooks only pass calls on. A rule may call haops.preview_alert(). */
 static Oid owner;				 /* of the outermost rule */
 static Oid named[NAMED_MAX];	 /* the stable and the acting functions in the queries of the rule */
 static int named_count;
@@ -125,18 +126,19 @@ is_of_stranger(Oid function)
 static bool
 watch_strangers(Oid function)
 {
-	bool hides = of_stranger ||
-		(function >= FirstNormalObjectId &&
-		 (get_func_retset(function) || func_volatile(function) == PROVOLATILE_VOLATILE));
-
-	return (saved_needs_fmgr != NULL && saved_needs_fmgr(function)) || is_of_stranger(function) || hides;
+	if (saved_needs_fmgr != NULL && saved_needs_fmgr(function))
+		return true;
+	return depth > 0 &&
+		(of_stranger || is_of_stranger(function) ||
+		 (function >= FirstNormalObjectId &&
+		  (get_func_retset(function) || func_volatile(function) == PROVOLATILE_VOLATILE)));
 }
 
 /* Also for the planner's estimates, the input of types and the CHECKs of domains. */
 static void
 refuse_strangers(FmgrHookEventType event, FmgrInfo *info, Datum *arg)
 {
-	if (event == FHET_START && is_of_stranger(info->fn_oid))
+	if (event == FHET_START && depth > 0 && is_of_stranger(info->fn_oid))
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("a rule cannot call function %s, which is owned by neither the rule's owner nor a superuser",
 					   format_procedure_qualified(info->fn_oid)));
@@ -298,8 +300,11 @@ plan_watched(HA_PLANNER_ARGS)
 	bool outer = of_stranger;
 	bool was_analyzing = analyzing;
 	const FmgrInfo *caller = inside;
+	planner_hook_type next = saved_planner != NULL ? saved_planner : standard_planner;
 	PlannedStmt *plan;
 
+	if (depth == 0)
+		return ha_planner_pass(next);
 	analyzing = true; /* to look at a domain's check is to fold it */
 	(void) refuse_strange_code((Node *) query, NULL);
 	analyzing = was_analyzing;
@@ -308,7 +313,7 @@ plan_watched(HA_PLANNER_ARGS)
 	end_analysis(text);
 	inside = NULL;
 	options &= ~CURSOR_OPT_PARALLEL_OK; /* nobody watches over a parallel worker */
-	plan = saved_planner != NULL ? ha_planner_pass(saved_planner) : ha_planner_pass(standard_planner);
+	plan = ha_planner_pass(next);
 	of_stranger = outer;
 	inside = caller;
 	return plan;
@@ -344,7 +349,7 @@ hide_indexes(HA_TABLE_HOOK_ARGS)
 {
 	ListCell *cell;
 
-	foreach (cell, rel->indexlist)
+	foreach (cell, depth > 0 ? rel->indexlist : NIL)
 	{
 		IndexOptInfo *index = lfirst(cell);
 		Node *expressions = (Node *) list_concat_copy(index->indpred, index->indexprs);
@@ -364,14 +369,14 @@ start_watched(QueryDesc *query, int flags)
 }
 
 static void
-refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void *arg)
+refuse_call(Oid object)
 {
 	/* A literal takes its type from a column, and is checked as its owner likes. */
-	if (access == OAT_FUNCTION_EXECUTE && analyzing && func_volatile(object) != PROVOLATILE_IMMUTABLE)
+	if (analyzing && func_volatile(object) != PROVOLATILE_IMMUTABLE)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("a rule cannot call function %s in the check constraint of a domain",
 					   format_procedure_qualified(object)));
-	if (access == OAT_FUNCTION_EXECUTE && of_stranger && !may_estimate_by(object))
+	if (of_stranger && !may_estimate_by(object))
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("a rule cannot call function %s while planning access to a table that another role owns",
 					   format_procedure_qualified(object)),
@@ -381,18 +386,25 @@ refuse_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void
 	 * functions stand in a query that the planner is given. No plan with such a function is kept, or the planner would
 	 * not see it the next time.
 	 */
-	if (access == OAT_FUNCTION_EXECUTE && ha_reach_acts(object) && !is_named(object))
+	if (ha_reach_acts(object) && !is_named(object))
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("a rule cannot call function %s unless the call appears in its query, or in a view or "
 					   "function that the query uses",
 					   format_procedure_qualified(object)));
-	if (access == OAT_FUNCTION_EXECUTE && object == F_CURSOR_TO_XML) /* a preview runs in somebody's session */
+	if (object == F_CURSOR_TO_XML) /* a preview runs in somebody's session */
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("a rule cannot read cursors"));
 	/* Their numbers follow one another; the functions for locks of the transaction have others. */
-	if (access == OAT_FUNCTION_EXECUTE && object >= F_PG_ADVISORY_LOCK_INT8 && object <= F_PG_ADVISORY_UNLOCK_ALL)
+	if (object >= F_PG_ADVISORY_LOCK_INT8 && object <= F_PG_ADVISORY_UNLOCK_ALL)
 		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("a rule cannot acquire or release session-level advisory locks"),
 				errhint("Transaction-level locks are allowed: pg_advisory_xact_lock()."));
+}
+
+static void
+watch_calls(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void *arg)
+{
+	if (depth > 0 && access == OAT_FUNCTION_EXECUTE)
+		refuse_call(object);
 	if (saved_object_access != NULL)
 		saved_object_access(access, class_id, object, sub_id, arg);
 }
@@ -409,18 +421,12 @@ ha_rights_begin(Oid rule_owner, const char *query)
 	owner = rule_owner;
 	named_count = 0;
 	inside = NULL;
-	saved_start = ExecutorStart_hook;
-	ExecutorStart_hook = start_watched;
-	saved_planner = planner_hook;
-	planner_hook = plan_watched;
-	saved_table = ha_table_hook;
-	ha_table_hook = hide_indexes;
-	saved_object_access = object_access_hook;
-	object_access_hook = refuse_calls;
-	saved_needs_fmgr = needs_fmgr_hook;
-	needs_fmgr_hook = watch_strangers;
-	saved_fmgr = fmgr_hook;
-	fmgr_hook = refuse_strangers;
+	HA_HOOK_INSTALL(ExecutorStart_hook, start_watched, saved_start);
+	HA_HOOK_INSTALL(planner_hook, plan_watched, saved_planner);
+	HA_HOOK_INSTALL(ha_table_hook, hide_indexes, saved_table);
+	HA_HOOK_INSTALL(object_access_hook, watch_calls, saved_object_access);
+	HA_HOOK_INSTALL(needs_fmgr_hook, watch_strangers, saved_needs_fmgr);
+	HA_HOOK_INSTALL(fmgr_hook, refuse_strangers, saved_fmgr);
 }
 
 void
@@ -433,12 +439,6 @@ ha_rights_end(void)
 	if (names_acting)
 		ResetPlanCache();
 	of_stranger = names_acting = false;
-	ExecutorStart_hook = saved_start;
-	planner_hook = saved_planner;
-	ha_table_hook = saved_table;
-	object_access_hook = saved_object_access;
-	needs_fmgr_hook = saved_needs_fmgr;
-	fmgr_hook = saved_fmgr;
 }
 
 /* ---- Missing grants ---- */

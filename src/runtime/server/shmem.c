@@ -5,6 +5,7 @@
 
 #include "runtime/server/shmem.h"
 
+#include "runtime/server/hook.h"
 #include "storage/ipc.h"
 #include "storage/lwlock.h"
 #include "storage/shmem.h"
@@ -166,10 +167,8 @@ ha_shmem_install(const HaShmemPart *const *parts, void (*started)(void))
 {
 	all_parts = parts;
 	when_started = started;
-	prev_shmem_request_hook = shmem_request_hook;
-	shmem_request_hook = request_shmem;
-	prev_shmem_startup_hook = shmem_startup_hook;
-	shmem_startup_hook = start_shmem;
+	HA_HOOK_INSTALL(shmem_request_hook, request_shmem, prev_shmem_request_hook);
+	HA_HOOK_INSTALL(shmem_startup_hook, start_shmem, prev_shmem_startup_hook);
 }
 
 void

@@ -10,6 +10,7 @@
 #include "access/xlogrecovery.h"
 #include "member/archived.h"
 #include "member/local.h"
+#include "runtime/server/hook.h"
 #include "settings/settings.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"
@@ -202,6 +203,5 @@ refuse_members(Port *port, int status)
 void
 ha_copy_install(void)
 {
-	prev_authentication = ClientAuthentication_hook;
-	ClientAuthentication_hook = refuse_members;
+	HA_HOOK_INSTALL(ClientAuthentication_hook, refuse_members, prev_authentication);
 }

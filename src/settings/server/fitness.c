@@ -15,6 +15,7 @@
 #include "pgtools/login.h"
 #include "runtime/server/guc.h"
 #include "pgtools/pure/conf.h"
+#include "runtime/server/hook.h"
 #include "settings/server/shmem.h"
 #include "status/pure/members.h"
 #include "postmaster/postmaster.h"
@@ -47,21 +48,27 @@ next_value(const ConfigVariable *line, const char *name, const char *usual)
 	return value;
 }
 
+static emit_log_hook_type prev_emit_log_hook = NULL;
+static bool quiet = false;
+
 static void
 say_nothing(ErrorData *error)
 {
-	error->output_to_server = error->elevel >= ERROR;
+	if (quiet && error->elevel < ERROR)
+		error->output_to_server = false;
+	if (prev_emit_log_hook != NULL)
+		prev_emit_log_hook(error);
 }
 
 /* NULL when they have errors. PostgreSQL would log each optional file that is missing, each time. */
 static const ConfigVariable *
 read_lines(void)
 {
-	emit_log_hook_type usual = emit_log_hook;
 	ConfigVariable *head = NULL;
 	ConfigVariable *tail = NULL;
 
-	emit_log_hook = say_nothing;
+	HA_HOOK_INSTALL(emit_log_hook, say_nothing, prev_emit_log_hook);
+	quiet = true;
 	PG_TRY();
 	{
 		if (!ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG1, &head, &tail) ||
@@ -70,7 +77,7 @@ read_lines(void)
 	}
 	PG_FINALLY();
 	{
-		emit_log_hook = usual;
+		quiet = false;
 	}
 	PG_END_TRY();
 	return head;

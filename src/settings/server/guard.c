@@ -8,6 +8,7 @@
 #include "commands/defrem.h"
 #include "pgtools/login.h"
 #include "nodes/parsenodes.h"
+#include "runtime/server/hook.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 
@@ -279,6 +280,5 @@ process_utility(PlannedStmt *pstmt, const char *query, bool read_only_tree, Proc
 void
 ha_guard_install(void)
 {
-	prev_process_utility_hook = ProcessUtility_hook;
-	ProcessUtility_hook = process_utility;
+	HA_HOOK_INSTALL(ProcessUtility_hook, process_utility, prev_process_utility_hook);
 }

@@ -12,6 +12,7 @@
 #include "pgtools/schema.h"
 #include "postmaster/bgworker.h"
 #include "runtime/server/catalog_version.h"
+#include "runtime/server/hook.h"
 #include "runtime/server/workers.h"
 #include "storage/dsm.h"
 #include "storage/ipc.h"
@@ -85,7 +86,7 @@ collect_message(ErrorData *error)
 
 	if (prev_emit_log != NULL)
 		prev_emit_log(error);
-	if (error->elevel < WARNING || error->message == NULL)
+	if (own_job == NULL || error->elevel < WARNING || error->message == NULL)
 		return;
 	snprintf(line, sizeof(line), "%s%s%s%s%s", error->message, error->detail ? ": " : "",
 			 error->detail ? error->detail : "", error->hint ? ". " : "", error->hint ? error->hint : "");
@@ -99,7 +100,7 @@ collect_message(ErrorData *error)
 static void
 stop_collecting(int code, Datum arg)
 {
-	emit_log_hook = prev_emit_log;
+	own_job = NULL;
 }
 
 void
@@ -111,8 +112,7 @@ ha_extension_update_main(Datum arg)
 	if (segment == NULL)
 		return;
 	own_job = dsm_segment_address(segment);
-	prev_emit_log = emit_log_hook;
-	emit_log_hook = collect_message;
+	HA_HOOK_INSTALL(emit_log_hook, collect_message, prev_emit_log);
 	before_shmem_exit(stop_collecting, 0);
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();

@@ -19,8 +19,8 @@ typedef enum Source
 	SERVER,		/* while haops_up is 1 */
 	STANDALONE, /* the same, without a cluster */
 	FENCE,		/* in a cluster */
-	WORKER, /* while the ha worker turns */
-	MEMBER	/* the same, one for each member, while a leader is heard */
+	WORKER,		/* while the ha worker turns */
+	MEMBER		/* the same, one for each member, while a leader is heard */
 } Source;
 
 /* name, type, source, value by `snapshot`, `status` and a member's `row`, help */

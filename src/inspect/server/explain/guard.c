@@ -12,7 +12,7 @@
  * - no query and no command is executed: functions such as table_to_xml() could run one;
  * - no foreign table is planned: its wrapper could connect to another server with the password of the role.
  *
- * The hooks are set only during planning, and call the hooks of other libraries.
+ * The hooks refuse nothing outside of planning. Other libraries see the plan start and end as they do for EXPLAIN.
  */
 #include "runtime/server/compat.h"
 
@@ -26,9 +26,9 @@
 #include "executor/executor.h"
 #include "fmgr.h"
 #include HA_TABLE_HOOK_HEADER
+#include "runtime/server/hook.h"
 #include "runtime/server/ranges.h"
 #include "runtime/server/reach.h"
-#include "tcop/dest.h"
 #include "tcop/utility.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -38,7 +38,6 @@
 static bool guarding = false;
 static bool analyzing = false;
 static bool start_allowed = false;
-static bool command_allowed = false;
 static int relations_allowed = 0;
 static int relations_opened = 0;
 
@@ -80,13 +79,14 @@ refuse_function(Oid function)
 static bool
 guard_needs_fmgr(Oid function)
 {
-	return (saved_needs_fmgr != NULL && saved_needs_fmgr(function)) || ha_explain_guard_is_foreign(function);
+	return (saved_needs_fmgr != NULL && saved_needs_fmgr(function)) ||
+		(guarding && ha_explain_guard_is_foreign(function));
 }
 
 static void
 guard_fmgr(FmgrHookEventType event, FmgrInfo *info, Datum *arg)
 {
-	if (event == FHET_START && ha_explain_guard_is_foreign(info->fn_oid))
+	if (guarding && event == FHET_START && ha_explain_guard_is_foreign(info->fn_oid))
 		refuse_function(info->fn_oid);
 	if (saved_fmgr != NULL)
 		saved_fmgr(event, info, arg);
@@ -108,7 +108,7 @@ is_harmful_at_start(Oid function)
 static void
 guard_object_access(ObjectAccessType access, Oid class_id, Oid object, int sub_id, void *arg)
 {
-	if (access == OAT_FUNCTION_EXECUTE &&
+	if (guarding && access == OAT_FUNCTION_EXECUTE &&
 		(object == F_CURSOR_TO_XML ||
 		 (start_allowed ? is_harmful_at_start(object) : analyzing || func_volatile(object) == PROVOLATILE_VOLATILE)))
 		refuse_function(object);
@@ -117,7 +117,7 @@ guard_object_access(ObjectAccessType access, Oid class_id, Oid object, int sub_i
 }
 
 static void
-guard_table(HA_TABLE_HOOK_ARGS)
+check_table(PlannerInfo *root, RelOptInfo *rel)
 {
 	if (rel->fdwroutine != NULL)
 		ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -130,35 +130,41 @@ guard_table(HA_TABLE_HOOK_ARGS)
 					   relations_allowed));
 	if (rel->statlist != NIL && !ha_explain_statistics_open(root->simple_rte_array[rel->relid]->relid))
 		rel->statlist = NIL;
+}
+
+static void
+guard_table(HA_TABLE_HOOK_ARGS)
+{
+	if (guarding)
+		check_table(root, rel);
 	if (saved_table != NULL)
 		ha_table_hook_pass(saved_table);
 }
 
-/* Our own plan starts without the hooks of others: no statement is executed, and none is to be counted. */
+/* Our plan has no query ID, so libraries that count statements pass over it. */
 static void
 guard_start(QueryDesc *query, int eflags)
 {
-	if (!start_allowed || (eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+	if (guarding && (!start_allowed || (eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0))
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("planning the statement would execute a query, which is not allowed"));
-	standard_ExecutorStart(query, eflags);
+	(saved_start != NULL ? saved_start : standard_ExecutorStart)(query, eflags);
 }
 
 static void
 guard_end(QueryDesc *query)
 {
 	start_allowed = false;
-	standard_ExecutorEnd(query);
+	(saved_end != NULL ? saved_end : standard_ExecutorEnd)(query);
 }
 
 static void
 guard_utility(PlannedStmt *statement, const char *text, bool read_only_tree, ProcessUtilityContext context,
 			  ParamListInfo params, QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
 {
-	if (!command_allowed)
+	if (guarding)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("planning the statement would execute a command, which is not allowed"));
-	command_allowed = false;
 	if (saved_utility != NULL)
 		saved_utility(statement, text, read_only_tree, context, params, environment, dest, completion);
 	else
@@ -166,34 +172,17 @@ guard_utility(PlannedStmt *statement, const char *text, bool read_only_tree, Pro
 }
 
 void
-ha_explain_guard_pass_command(PlannedStmt *command, const char *text)
-{
-	Assert(IsA(command->utilityStmt, ExplainStmt));
-	command_allowed = true;
-	ProcessUtility(command, text, true, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
-	command_allowed = false;
-}
-
-void
 ha_explain_guard_begin(Oid who_asks, int relations_max)
 {
 	Assert(!guarding);
-	saved_needs_fmgr = needs_fmgr_hook;
-	saved_fmgr = fmgr_hook;
-	saved_object_access = object_access_hook;
-	saved_table = ha_table_hook;
-	saved_start = ExecutorStart_hook;
-	saved_end = ExecutorEnd_hook;
-	saved_utility = ProcessUtility_hook;
-	needs_fmgr_hook = guard_needs_fmgr;
-	fmgr_hook = guard_fmgr;
-	object_access_hook = guard_object_access;
-	ha_table_hook = guard_table;
-	ExecutorStart_hook = guard_start;
-	ExecutorEnd_hook = guard_end;
-	ProcessUtility_hook = guard_utility;
+	HA_HOOK_INSTALL(needs_fmgr_hook, guard_needs_fmgr, saved_needs_fmgr);
+	HA_HOOK_INSTALL(fmgr_hook, guard_fmgr, saved_fmgr);
+	HA_HOOK_INSTALL(object_access_hook, guard_object_access, saved_object_access);
+	HA_HOOK_INSTALL(ha_table_hook, guard_table, saved_table);
+	HA_HOOK_INSTALL(ExecutorStart_hook, guard_start, saved_start);
+	HA_HOOK_INSTALL(ExecutorEnd_hook, guard_end, saved_end);
+	HA_HOOK_INSTALL(ProcessUtility_hook, guard_utility, saved_utility);
 	start_allowed = false;
-	command_allowed = false;
 	relations_allowed = relations_max;
 	relations_opened = 0;
 	analyzing = true;
@@ -217,15 +206,6 @@ ha_explain_guard_allow_start(void)
 void
 ha_explain_guard_end(void)
 {
-	if (!guarding)
-		return;
-	needs_fmgr_hook = saved_needs_fmgr;
-	fmgr_hook = saved_fmgr;
-	object_access_hook = saved_object_access;
-	ha_table_hook = saved_table;
-	ExecutorStart_hook = saved_start;
-	ExecutorEnd_hook = saved_end;
-	ProcessUtility_hook = saved_utility;
 	ha_explain_statistics_end();
 	guarding = false;
 }

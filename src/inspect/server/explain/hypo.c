@@ -1,8 +1,9 @@
 /*
  * hypo.c: the cost of a statement with a missing index, if HypoPG is installed in this database.
  *
- * HypoPG shows its indexes only to EXPLAIN commands, so the statement is planned by one. The index exists only in this
- * session and is removed again. Only functions that belong to the extension are called.
+ * HypoPG shows its indexes to the planner from an EXPLAIN command until the next query ends, so such a command precedes
+ * the planning. The index exists only in this session and is removed again. Only functions that belong to the extension
+ * are called.
  */
 #include "runtime/server/compat.h"
 
@@ -10,9 +11,8 @@
 
 #include "runtime/server/extension.h"
 #include "catalog/pg_type.h"
-#include "commands/explain.h"
 #include "nodes/makefuncs.h"
-#include "tcop/tcopprot.h"
+#include "tcop/utility.h"
 #include "utils/builtins.h"
 
 typedef struct Hypo
@@ -24,9 +24,6 @@ typedef struct Hypo
 	double after;
 } Hypo;
 
-static ExplainOneQuery_hook_type saved_explain = NULL;
-static double explained_cost;
-
 static void
 keep_oid(TupleTableSlot *row, void *arg)
 {
@@ -35,60 +32,43 @@ keep_oid(TupleTableSlot *row, void *arg)
 	((Hypo *) arg)->oid = DatumGetObjectId(slot_getattr(row, 1, &isnull));
 }
 
+/* NOTIFY has no plan, so EXPLAIN starts and ends no query for it. Nobody is notified. */
 static void
-create_index(void *arg)
+explain_nothing(void)
+{
+	static const char text[] = "EXPLAIN NOTIFY pg_haops";
+	Query *query = makeNode(Query);
+	ExplainStmt *explain = makeNode(ExplainStmt);
+	PlannedStmt *command = makeNode(PlannedStmt);
+
+	query->commandType = command->commandType = CMD_UTILITY;
+	query->utilityStmt = (Node *) makeNode(NotifyStmt);
+	explain->query = (Node *) query;
+	command->utilityStmt = (Node *) explain;
+	ProcessUtility(command, text, false, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
+}
+
+static void
+show_index(void *arg)
 {
 	Hypo *hypo = arg;
 	Const *index = makeConst(TEXTOID, -1, InvalidOid, -1, CStringGetTextDatum(hypo->index), false, false);
 
-	if (OidIsValid(hypo->oid)) /* The index outlives an attempt that has failed. */
-		return;
-	ha_extension_call(hypo->create, index, keep_oid, hypo);
+	if (!OidIsValid(hypo->oid)) /* The index outlives an attempt that has failed. */
+		ha_extension_call(hypo->create, index, keep_oid, hypo);
 	if (!OidIsValid(hypo->oid))
 		elog(ERROR, "HypoPG did not create an index");
-}
-
-static void
-explain_cost(Query *query, int options, IntoClause *into, struct ExplainState *state, const char *text,
-			 ParamListInfo params, QueryEnvironment *environment)
-{
-	explained_cost += ha_plan_query(query, text)->planTree->total_cost;
+	explain_nothing();
 }
 
 static void
 add_costs(HaPlans *plans, void *arg)
 {
-	ListCell *cell;
-
-	foreach (cell, plans->plans)
-		((Hypo *) arg)->before += lfirst_node(PlannedStmt, cell)->planTree->total_cost;
-}
-
-static void
-use_plans(HaPlans *plans, void *arg)
-{
 	Hypo *hypo = arg;
-	ExplainStmt *explain = makeNode(ExplainStmt);
-	PlannedStmt *command = makeNode(PlannedStmt);
+	double *cost = OidIsValid(hypo->oid) ? &hypo->after : &hypo->before;
 
-	if (plans->stands > 0)
-		return;
-	explain->query = (Node *) plans->query;
-	command->commandType = CMD_UTILITY;
-	command->utilityStmt = (Node *) explain;
-	explained_cost = 0;
-	saved_explain = ExplainOneQuery_hook;
-	ExplainOneQuery_hook = explain_cost;
-	PG_TRY();
-	{
-		ha_explain_guard_pass_command(command, plans->text);
-	}
-	PG_FINALLY();
-	{
-		ExplainOneQuery_hook = saved_explain;
-	}
-	PG_END_TRY();
-	hypo->after = explained_cost;
+	for (int i = 0; plans->stands == 0 && i < list_length(plans->plans); i++)
+		*cost += list_nth_node(PlannedStmt, plans->plans, i)->planTree->total_cost;
 }
 
 void
@@ -101,10 +81,9 @@ ha_explain_hypo(const HaStatement *statement, HaFinding *finding)
 
 	if (!OidIsValid(hypo.create) || !OidIsValid(drop))
 		return;
-	/* Before the index is there: after one EXPLAIN, HypoPG shows its indexes to all planning until a query ends. */
 	reason = ha_explain_plan(statement, add_costs, &hypo, &note);
 	if (reason == NULL)
-		reason = ha_explain_plan_after(statement, create_index, use_plans, &hypo, &note);
+		reason = ha_explain_plan_after(statement, show_index, add_costs, &hypo, &note);
 	if (OidIsValid(hypo.oid))
 		(void) OidFunctionCall1(drop, ObjectIdGetDatum(hypo.oid));
 	if (reason != NULL)

@@ -43,7 +43,6 @@ typedef struct HaPlans
 	const HaStatement *statement;
 	const char *text;		 /* that was planned */
 	const char *search_path; /* This is the role's, after the schemas that had to be assumed. */
-	Query *query;			 /* as it was analyzed */
 	List *plans;			 /* of PlannedStmt */
 	int stands;				 /* calls of functions that parameters stand for */
 	MemoryContext result;	 /* where what outlives the plans is to lie */
@@ -207,9 +206,6 @@ extern void ha_explain_hypo(const HaStatement *statement, HaFinding *finding);
 /* As ha_explain_plan(); before() comes while the session is the role's already, and code runs still. */
 extern char *ha_explain_plan_after(const HaStatement *statement, void (*before)(void *arg),
 								   void (*use)(HaPlans *plans, void *arg), void *arg, char **note);
-
-/* The one command that is let through, EXPLAIN, by the hooks of others. */
-extern void ha_explain_guard_pass_command(PlannedStmt *command, const char *text);
 
 /* schema.name, quoted where it has to be. */
 extern char *ha_explain_name(Oid relation);

@@ -254,7 +254,6 @@ analyze(HaPlans *plans, Attempt *attempt)
 				errmsg("the statement is a utility command, which has no plan"));
 	query->queryId = 0;
 	(void) check_access_of((Node *) query, &role);
-	plans->query = copyObject(query);
 	queries = pg_rewrite_query(query);
 	(void) check_access_of((Node *) queries, &role); /* views that check their caller's */
 	return queries;

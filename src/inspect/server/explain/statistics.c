@@ -12,6 +12,7 @@
 #include "access/htup_details.h"
 #include "catalog/index.h"
 #include "catalog/pg_statistic.h"
+#include "runtime/server/hook.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/rls.h"
@@ -20,7 +21,7 @@
 
 #define MANY_ROWS 10000
 
-static Oid asker;
+static Oid asker; /* While it is invalid, the hooks only pass calls on. */
 static get_relation_stats_hook_type saved_relation = NULL;
 static get_index_stats_hook_type saved_index = NULL;
 
@@ -66,7 +67,7 @@ give_numbers(Oid relation, AttrNumber column, bool inherited, VariableStatData *
 static bool
 of_relation(PlannerInfo *root, RangeTblEntry *entry, AttrNumber column, VariableStatData *data)
 {
-	if (entry->rtekind == RTE_RELATION && !ha_explain_statistics_open(entry->relid))
+	if (OidIsValid(asker) && entry->rtekind == RTE_RELATION && !ha_explain_statistics_open(entry->relid))
 		return give_numbers(entry->relid, column, entry->inh, data);
 	return saved_relation != NULL && saved_relation(root, entry, column, data);
 }
@@ -74,7 +75,7 @@ of_relation(PlannerInfo *root, RangeTblEntry *entry, AttrNumber column, Variable
 static bool
 of_index(PlannerInfo *root, Oid index, AttrNumber column, VariableStatData *data)
 {
-	Oid table = IndexGetRelation(index, true); /* one of HypoPG is in no catalog */
+	Oid table = OidIsValid(asker) ? IndexGetRelation(index, true) : InvalidOid; /* one of HypoPG is in no catalog */
 
 	if (OidIsValid(table) && !ha_explain_statistics_open(table))
 		return give_numbers(index, column, false, data);
@@ -85,15 +86,12 @@ void
 ha_explain_statistics_begin(Oid who_asks)
 {
 	asker = who_asks;
-	saved_relation = get_relation_stats_hook;
-	saved_index = get_index_stats_hook;
-	get_relation_stats_hook = of_relation;
-	get_index_stats_hook = of_index;
+	HA_HOOK_INSTALL(get_relation_stats_hook, of_relation, saved_relation);
+	HA_HOOK_INSTALL(get_index_stats_hook, of_index, saved_index);
 }
 
 void
 ha_explain_statistics_end(void)
 {
-	get_relation_stats_hook = saved_relation;
-	get_index_stats_hook = saved_index;
+	asker = InvalidOid;
 }

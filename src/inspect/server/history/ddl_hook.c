@@ -8,6 +8,7 @@
 #include "access/xact.h"
 #include "commands/extension.h"
 #include "inspect/server/history/inbox.h"
+#include "runtime/server/hook.h"
 #include "tcop/utility.h"
 #include "utils/memutils.h"
 
@@ -75,7 +76,7 @@ on_subtransaction(SubXactEvent event, SubTransactionId own, SubTransactionId par
 static void
 remember(const PlannedStmt *statement, const char *text)
 {
-	const char *start = text + Max(statement->stmt_location, 0);
+	const char *start = text + strnlen(text, Max(statement->stmt_location, 0)); /* An extension may pass any text. */
 	char *own_text = statement->stmt_len > 0 ? pnstrdup(start, statement->stmt_len) : pstrdup(start);
 
 	if (uncommitted == NULL)
@@ -96,9 +97,11 @@ process_utility(PlannedStmt *statement, const char *text, bool read_only_tree, P
 				ParamListInfo params, QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
 {
 	bool wanted = can_change_plans(statement->utilityStmt) && context != PROCESS_UTILITY_SUBCOMMAND &&
-		!creating_extension;
+		!creating_extension && text != NULL;
 
-	prev_process_utility(statement, text, read_only_tree, context, params, environment, dest, completion);
+	(prev_process_utility != NULL ? prev_process_utility : standard_ProcessUtility)(statement, text, read_only_tree,
+																					context, params, environment, dest,
+																					completion);
 	if (wanted && (MyXactFlags & XACT_FLAGS_ACCESSEDTEMPNAMESPACE) == 0 && ha_inbox_is_open())
 		remember(statement, text);
 }
@@ -106,6 +109,5 @@ process_utility(PlannedStmt *statement, const char *text, bool read_only_tree, P
 void
 ha_ddl_hook_install(void)
 {
-	prev_process_utility = ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = process_utility;
+	HA_HOOK_INSTALL(ProcessUtility_hook, process_utility, prev_process_utility);
 }

@@ -14,6 +14,7 @@
 #include "common/hashfn.h"
 #include "libpq/libpq-be.h"
 #include "runtime/server/guc_monitor.h"
+#include "runtime/server/process_kind.h"
 #include "utils/guc.h"
 
 #define COUNT_MASK ((UINT64CONST(1) << 23) - 1)
@@ -41,7 +42,8 @@ const HaShmemPart ha_inbox_shmem_part = {"pg_haops inbox", init, sizeof(HaInbox)
 bool
 ha_inbox_is_open(void)
 {
-	return inbox != NULL && ha_guc_monitor && MyBackendType == B_BACKEND && MyProc != NULL && MyProcPort != NULL;
+	return inbox != NULL && ha_guc_monitor && MyBackendType == B_BACKEND && MyProc != NULL &&
+		ha_process_has_connection();
 }
 
 int64

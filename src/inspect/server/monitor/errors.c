@@ -8,6 +8,7 @@
 #include "common/clock.h"
 #include "fmgr.h"
 #include "inspect/server/history/error_hook.h"
+#include "runtime/server/hook.h"
 #include "utils/guc.h"
 
 #define PERIOD_US (600000 * HA_US_PER_MS)
@@ -39,11 +40,7 @@ count_error(ErrorData *error)
 void
 ha_errors_count_in(HaErrorCounts *shared)
 {
-	if (counts == NULL)
-	{
-		prev_emit_log = emit_log_hook;
-		emit_log_hook = count_error;
-	}
+	HA_HOOK_INSTALL(emit_log_hook, count_error, prev_emit_log);
 	counts = shared;
 }
 

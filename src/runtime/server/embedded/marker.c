@@ -18,6 +18,7 @@
 #include "runtime/server/catalog_version.h"
 #include "runtime/server/embedded/call.h"
 #include "runtime/server/embedded/marker.h"
+#include "runtime/server/hook.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
@@ -208,12 +209,8 @@ ha_embedded_begin(void)
 	ha_catalog_embedded_value = ha_embedded_value;
 	/* The context of an error would fill the log with expanded queries. */
 	SetConfigOption("log_error_verbosity", "terse", PGC_SUSET, PGC_S_SESSION);
-	saved_analyze = post_parse_analyze_hook;
-	post_parse_analyze_hook = after_analysis;
-	saved_needs_fmgr = needs_fmgr_hook;
-	needs_fmgr_hook = needs_fmgr;
-	saved_fmgr = fmgr_hook;
-	fmgr_hook = redirect_carrier;
-	saved_pathlist = set_rel_pathlist_hook;
-	set_rel_pathlist_hook = estimate_rows;
+	HA_HOOK_INSTALL(post_parse_analyze_hook, after_analysis, saved_analyze);
+	HA_HOOK_INSTALL(needs_fmgr_hook, needs_fmgr, saved_needs_fmgr);
+	HA_HOOK_INSTALL(fmgr_hook, redirect_carrier, saved_fmgr);
+	HA_HOOK_INSTALL(set_rel_pathlist_hook, estimate_rows, saved_pathlist);
 }
