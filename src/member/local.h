@@ -33,7 +33,8 @@
 	"rejoin_failed" /* how often in a row it could not be done, and why; the next try waits accordingly */
 
 /* create and join raise max_worker_processes and max_wal_senders to these values. */
-#define HA_SETTINGS_WORKERS_MIN 21 /* ours, the default of max_parallel_workers, and some for subscriptions */
+#define HA_SETTINGS_WORKERS_MIN 21	 /* ours, the default of max_parallel_workers, and some for subscriptions */
+#define HA_SETTINGS_WORKERS_ADDED 13 /* A value above the default is for other work, and is raised by as much. */
 #define HA_SETTINGS_SENDERS_MIN 20
 
 /* What the command line says; NULL = the default. */

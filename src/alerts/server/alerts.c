@@ -263,7 +263,7 @@ warn_of_dead_rules(void)
 	if (ha_shmem != NULL && ha_guc_monitor && !RecoveryInProgress() &&
 		pg_atomic_read_u32(&ha_alerts_shmem->run_lacking) != 0)
 		ereport(WARNING, errmsg("alert rules are not being evaluated: no background worker is free"),
-				errhint("Add 6 to max_worker_processes, and restart the server."));
+				errhint("Add 4 to max_worker_processes, and restart the server."));
 }
 
 Datum
@@ -275,7 +275,7 @@ ha_api_alert_channels(PG_FUNCTION_ARGS)
 	if (ha_shmem == NULL)
 		ereport(WARNING,
 				(errmsg("pg_haops is not loaded: no alerts are sent"),
-				 errhint("Add \"pg_haops\" to shared_preload_libraries and 6 to max_worker_processes, and restart.")));
+				 errhint("Add \"pg_haops\" to shared_preload_libraries, and restart.")));
 	warn_of_dead_rules();
 	if (ha_shmem == NULL ||
 		!ha_box_read(&ha_notify_shmem->channels_box, ha_notify_shmem->channels, views, sizeof(*views)))

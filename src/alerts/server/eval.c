@@ -12,6 +12,7 @@
 #include "alerts/server/outcome.h"
 #include "alerts/server/runs.h"
 #include "alerts/server/schedule.h"
+#include "runtime/server/crashed_tasks.h"
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/shmem.h"
 #include "utils/hsearch.h"
@@ -149,6 +150,8 @@ evaluate(const HaRule *rule, Kept *entry)
 	HaOutcome outcome = {.why = ha_runs_stuck(rule->name)};
 
 	if (outcome.why == NULL)
+		outcome.why = unconstify(char *, ha_task_begin(MyDatabaseId, "rule", rule->name));
+	if (outcome.why == NULL)
 	{
 		ha_runs_begin(rule->name);
 		ha_monitor_begin();
@@ -161,6 +164,7 @@ evaluate(const HaRule *rule, Kept *entry)
 		ha_monitor_commit_if_old();
 		LockReleaseAll(USER_LOCKMETHOD, true); /* advisory locks, which outlive a transaction */
 		ha_runs_end();
+		ha_task_end();
 	}
 	keep(entry, &outcome);
 	if (rule->every_us > KEEP_PLAN_US)

@@ -21,9 +21,11 @@
 #include "notify/pure/card.h"
 #include "notify/pure/suppress.h"
 #include "parser/parser.h"
+#include "runtime/server/embedded/script.h"
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/sandbox.h"
 #include "runtime/server/limit.h"
+#include "runtime/server/workers.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -119,7 +121,8 @@ enum
 	DEFINITION,
 	CHANGED,
 	KEEPS_PLAN,
-	DATABASES
+	DATABASES,
+	IS_DEFAULT
 };
 
 static const char rules_query[] =
@@ -137,7 +140,7 @@ static const char rules_query[] =
 	" r.evaluate_on, ROW(r.critical_threshold, r.end_threshold, r.identified_by), d.databases)),"
 	" (extract(epoch FROM r.changed_at) * 1000000)::bigint,"
 	" r.is_default AND (r.changed_at IS NULL"
-	" OR r.query !~* '[[:<:]](now(?![(])|today|tomorrow|yesterday|reg(?!exp))'), d.databases"
+	" OR r.query !~* '[[:<:]](now(?![(])|today|tomorrow|yesterday|reg(?!exp))'), d.databases, r.is_default"
 	/* The 1.0 catalog lacks this column; the name then refers to the outer NULL. */
 	" FROM haops.alert_rule r, LATERAL (SELECT (SELECT databases FROM (SELECT r.*) own)"
 	" FROM (SELECT NULL::text[] AS databases) fallback) d"
@@ -186,6 +189,8 @@ rule_of(HeapTuple tuple, TupleDesc form)
 	rule->changed_us = us_of(tuple, form, CHANGED);
 	rule->keeps_plan = DatumGetBool(SPI_getbinval(tuple, form, KEEPS_PLAN, &is_null));
 	rule->databases = ha_words_of(tuple, form, DATABASES);
+	rule->has_default_query = DatumGetBool(SPI_getbinval(tuple, form, IS_DEFAULT, &is_null)) &&
+		(rule->changed_us == 0 || ha_script_has_query(rule->query));
 	return rule;
 }
 
@@ -339,6 +344,8 @@ run(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome, MemoryContext call
 	GetUserIdAndSecContext(&user, &context);
 	SetUserIdAndSecContext(evaluator, context | SECURITY_RESTRICTED_OPERATION);
 	enter_guc_nest();
+	if (!rule->has_default_query)
+		ha_workers_be_audited();
 	XactReadOnly = true;
 	SPI_connect();
 	if (*plan == NULL)

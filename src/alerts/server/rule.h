@@ -66,6 +66,8 @@ typedef struct HaRule
 	 * follow them (15 to 19; 216_alerts_misuse.pl). So only default rules, which are dear to plan, keep theirs.
 	 */
 	bool keeps_plan;
+
+	bool has_default_query; /* Any other query is a user's, and is audited. */
 } HaRule;
 
 typedef enum HaLevel

@@ -10,6 +10,7 @@
 #include "libpq/pqformat.h"
 #include "mb/pg_wchar.h"
 #include "jobs/server/jobs.h"
+#include "runtime/server/crashed_tasks.h"
 #include "runtime/server/embedded/embedded.h"
 #include "runtime/server/monitor_query.h"
 #include "utils/acl.h"
@@ -28,6 +29,7 @@ ha_rule_job_put_rule(StringInfo request, const HaRule *rule)
 	pq_sendfloat8(request, rule->critical_threshold);
 	pq_sendfloat8(request, rule->end_threshold);
 	pq_sendbyte(request, rule->expect_rows);
+	pq_sendbyte(request, rule->has_default_query);
 	pq_sendbyte(request, rule->identified_by.word != NULL);
 	pq_sendint32(request, rule->identified_by.count);
 	for (int i = 0; rule->identified_by.word != NULL && i < rule->identified_by.count; i++)
@@ -52,6 +54,7 @@ get_rule(StringInfo request, HaRule *rule)
 	rule->critical_threshold = pq_getmsgfloat8(request);
 	rule->end_threshold = pq_getmsgfloat8(request);
 	rule->expect_rows = pq_getmsgbyte(request);
+	rule->has_default_query = pq_getmsgbyte(request);
 	identified = pq_getmsgbyte(request);
 	rule->identified_by.count = (int) pq_getmsgint(request, 4);
 	rule->identified_by.word = identified ? palloc(sizeof(char *) * rule->identified_by.count) : NULL;
@@ -153,12 +156,15 @@ ha_rule_job(StringInfo request, StringInfo reply)
 		outcome.why = get_rule(request, &rule);
 		pgstat_report_activity(STATE_RUNNING, rule.query);
 		if (outcome.why == NULL)
+			outcome.why = unconstify(char *, ha_task_begin(MyDatabaseId, "rule", rule.name));
+		if (outcome.why == NULL)
 			outcome.why = expand(&rule);
 		if (outcome.why == NULL)
 			ha_rule_evaluate(&rule, &plan, &outcome);
 		add_result(json, &rule, &outcome);
 		PopActiveSnapshot();
 		CommitTransactionCommand();
+		ha_task_end();
 	}
 	appendStringInfoString(json, "]}");
 	StartTransactionCommand();

@@ -363,6 +363,17 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 	'{node}：连接已用尽，新连接被拒绝',
 	'主库也无法连接该节点，因此该节点的其他告警既不会触发也不会恢复。请检查哪些客户端占用了连接。',
 	''),
+(true, 'monitoring_crashed', 'critical', '>', 0, NULL, NULL, NULL,
+	'0', '0', '15 s', 'leader', '{task, database}', '{}', '{}',
+	$$SELECT t.task, 1 AS value, coalesce((SELECT haops_internal.readable(d.datname) FROM pg_database d
+			WHERE d.oid = t.database), nullif(t.database, 0)::text, current_database()) AS database
+		FROM haops_internal.crashed_tasks() t$$,
+	'monitoring task "{task}" crashed a server, and is stopped in database {database}',
+	'Other monitoring and failover continue. The cause is often a fault in another extension that the task has called. '
+	'Look in the server log, remove the cause, and then try the task again.',
+	'监控任务 "{task}" 导致服务器崩溃，已在数据库 {database} 中停止',
+	'其他监控和故障切换不受影响。常见原因是该任务调用的其他扩展存在缺陷。请查看服务器日志，排除原因后重试该任务。',
+	'SELECT haops.retry_monitoring();'),
 (true, 'rule_not_evaluated', 'warning', '>', 0, NULL, NULL, NULL,
 	'10 min', '1 min', '1 min', 'leader', '{node}', '{}', '{}',
 	$$SELECT nullif(e.node, 'leader') AS node, string_agg(e.rule, ', ' ORDER BY e.rule) FILTER (WHERE seen) AS names,
@@ -375,7 +386,8 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 				WHERE r.enabled AND r.name IN ('connections_used', 'connections_refused')))
 			AND e.node NOT IN (SELECT c.member FROM haops.cluster c WHERE c.last_seen > '10 s')) s (seen)
 		WHERE (NOT e.known OR haops_internal.classify('evaluation', e.why) = 'too_many_rows')
-			AND e.rule <> 'rule_not_evaluated' GROUP BY e.node$$,
+			AND e.rule <> 'rule_not_evaluated'
+			AND 'rule ' || e.rule NOT IN (SELECT t.task FROM haops_internal.crashed_tasks() t) GROUP BY e.node$$,
 	'{node}: could not evaluate alert rules: {names}',
 	'Alerts of these rules may fail to fire or resolve. The cause: {why}',
 	'{node}：无法执行告警规则：{names}',

@@ -8,7 +8,7 @@
  */
 #include "runtime/server/compat.h"
 
-#include "runtime/server/workers.h"
+#include "alerts/server/worker_alerts.h"
 
 #include "access/xact.h"
 #include "activity/query.h"
@@ -17,6 +17,8 @@
 #include "common/clock.h"
 #include "inspect/server/monitor/guc_samples.h"
 #include "notify/server/shmem.h"
+#include "runtime/server/monitor_ask.h"
+#include "runtime/server/workers.h"
 #include "status/pure/cluster_event.h"
 #include "alerts/server/book.h"
 #include "notify/pure/rule_traits.h"
@@ -254,18 +256,24 @@ turn(void)
 	return now == HA_ALERT_LEAD ? lead(evaluated) : TURN_MS;
 }
 
+HaTurns
+ha_alerts_turns(void)
+{
+	ha_shmem_attach(&ha_shmem->alerts_proc);
+	return (HaTurns){.name = "alerts",
+					 .trouble = HA_EV_NO_ALERTS,
+					 .turn = turn,
+					 .failed = forget,
+					 .always = ha_preflight_member ? ha_event_spool_keep : NULL,
+					 .database_bad = &ha_alerts_shmem->alerts_database_bad};
+}
+
 void
 ha_worker_alerts_main(Datum arg)
 {
-	const HaTurns turns = {.name = "pg_haops alerts",
-						   .trouble = HA_EV_NO_ALERTS,
-						   .turn = turn,
-						   .failed = forget,
-						   .always = ha_preflight_member ? ha_event_spool_keep : NULL,
-						   .database_bad = &ha_alerts_shmem->alerts_database_bad};
+	const HaTurns turns = ha_alerts_turns();
 
-	ha_shmem_attach(&ha_shmem->alerts_proc);
-	if (ha_preflight_member)
-		ha_event_spool_keep_at_exit();
-	ha_turns_run(&turns);
+	ha_event_spool_keep_at_exit();
+	ha_monitor_keep_sessions(true);
+	ha_turns_run(&turns, 1);
 }

@@ -91,12 +91,12 @@ turn(void)
 void
 ha_worker_rules_main(Datum arg)
 {
-	const HaTurns turns = {.name = "pg_haops rules",
+	const HaTurns turns = {.name = "rules",
 						   .trouble = HA_EV_NO_RULES,
 						   .turn = turn,
 						   .failed = forget,
 						   .database_bad = &ha_alerts_shmem->alerts_database_bad};
 
 	ha_runs_enter(DatumGetUInt32(arg));
-	ha_turns_run(&turns);
+	ha_turns_run(&turns, 1);
 }

@@ -25,6 +25,7 @@
 #include "fence/server/holders.h"
 #include "rejoin/server/listing.h"
 #include "runtime/server/hook.h"
+#include "runtime/server/monitor_ask.h"
 #include "settings/server/logins.h"
 #include "fence/server/sessions.h"
 #include "runtime/server/shmem.h"
@@ -352,6 +353,10 @@ authenticated(Port *port, int status)
 	if ((ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0) &&
 		GetConfigOption("pg_stat_statements.track", true, false) != NULL)
 		SetConfigOption("pg_stat_statements.track", "none", PGC_SUSET, PGC_S_OVERRIDE);
+	if (strcmp(port->user_name, HA_LOGIN_BACKUP) == 0 ||
+		(ha_login_is_role(port->user_name) && port->application_name != NULL &&
+		 strcmp(port->application_name, HA_MONITOR_APPLICATION) == 0))
+		ha_workers_be_quiet();
 	if (am_walsender && (ha_login_is_role(port->user_name) || strcmp(port->user_name, HA_LOGIN_BACKUP) == 0))
 		HA_HOOK_INSTALL(emit_log_hook, watch_skipped, prev_log);
 	if (am_db_walsender)

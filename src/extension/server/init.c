@@ -29,6 +29,7 @@
 #include "notify/server/shmem.h"
 #include "rejoin/server/shmem.h"
 #include "replication/server/shmem.h"
+#include "runtime/server/crashed_tasks.h"
 #include "runtime/server/fork_heap.h"
 #include "runtime/server/no_jit.h"
 #include "settings/server/shmem.h"
@@ -77,11 +78,10 @@ PG_MODULE_MAGIC;
 extern PGDLLEXPORT void _PG_init(void);
 
 static const HaShmemPart *const shmem_parts[] = {
-	&ha_runtime_shmem_part,	 &ha_fence_shmem_part,	  &ha_replication_shmem_part,
-	&ha_settings_shmem_part, &ha_jobs_shmem_part,	  &ha_web_shmem_part,
-	&ha_rejoin_shmem_part,	 &ha_cluster_shmem_part,  &ha_notify_shmem_part,
-	&ha_inspect_shmem_part,	 &ha_recorder_shmem_part, &ha_inbox_shmem_part,
-	&ha_alerts_shmem_part,	 &ha_pooler_shmem_part,	  NULL,
+	&ha_runtime_shmem_part, &ha_fence_shmem_part,	&ha_replication_shmem_part,	  &ha_settings_shmem_part,
+	&ha_jobs_shmem_part,	&ha_web_shmem_part,		&ha_rejoin_shmem_part,		  &ha_cluster_shmem_part,
+	&ha_notify_shmem_part,	&ha_inspect_shmem_part, &ha_recorder_shmem_part,	  &ha_inbox_shmem_part,
+	&ha_alerts_shmem_part,	&ha_pooler_shmem_part,	&ha_crashed_tasks_shmem_part, NULL,
 };
 
 static const HaWalSubject *const wal_subjects[] = {
@@ -106,6 +106,7 @@ static void
 before_recovery(void)
 {
 	ha_preflight_before_recovery();
+	ha_crashed_tasks_start();
 	if (!ha_preflight_member && !IsUnderPostmaster)
 		ha_web_board_begin();
 	if (ha_preflight_member && !IsUnderPostmaster)

@@ -6,10 +6,7 @@
 
 #include "runtime/server/compat.h"
 
-/*
- * Registers them with the postmaster; called once, in _PG_init. On a server that is no member only the monitor, which
- * has its uses there too.
- */
+/* Registers them with the postmaster; called once, in _PG_init. */
 extern void ha_workers_register(bool member);
 
 #endif

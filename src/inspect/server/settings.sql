@@ -34,6 +34,7 @@ AS $$
 	UPDATE haops_internal.member_settings m SET taken_at = clock_timestamp(), fault = NULL,
 		settings = CASE json_typeof(answer) WHEN 'object' THEN answer::jsonb END
 	WHERE m.member = of_member
+		AND (m.fault IS NULL AND m.settings = answer::jsonb AND haops_internal.sample_can_wait(m.taken_at)) IS NOT TRUE
 $$;
 COMMENT ON FUNCTION haops_internal.settings_store(text, json) IS
 'stores the answer of a member to haops_internal.settings_query()';
@@ -41,7 +42,9 @@ COMMENT ON FUNCTION haops_internal.settings_store(text, json) IS
 CREATE FUNCTION haops_internal.settings_missed(of_member text, why text) RETURNS void
 LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
-AS $$ UPDATE haops_internal.member_settings SET fault = why WHERE member = of_member $$;
+AS $$
+	UPDATE haops_internal.member_settings SET fault = why WHERE member = of_member AND fault IS DISTINCT FROM why
+$$;
 COMMENT ON FUNCTION haops_internal.settings_missed(text, text) IS
 'stores why a member did not answer haops_internal.settings_query()';
 
@@ -66,7 +69,7 @@ COMMENT ON FUNCTION haops_internal.settings_take() IS
 CREATE VIEW haops_internal.settings_not_compared AS
 	SELECT haops_internal.msg('setting.not_compared') AS why
 	WHERE (SELECT pg_catalog.count(*) FROM haops_internal.data_members()) > 1 AND NOT EXISTS (
-		SELECT FROM haops_internal.member_settings WHERE taken_at > pg_catalog.now() - interval '1 h')
+		SELECT FROM haops_internal.member_settings WHERE taken_at > pg_catalog.now() - haops_internal.sample_lifetime())
 	UNION ALL
 	SELECT haops_internal.msg('setting.no_answer', pg_catalog.string_agg(member, ' '))
 	FROM haops_internal.member_settings WHERE fault IS NOT NULL HAVING pg_catalog.count(*) > 0;

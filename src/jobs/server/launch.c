@@ -10,8 +10,7 @@
 #include "access/xact.h"
 #include "catalog/pg_database.h"
 #include "common/clock.h"
-#include "postmaster/interrupt.h"
-#include "replication/server/lagring.h"
+#include "runtime/server/crashed_tasks.h"
 #include "runtime/server/workers.h"
 #include "storage/lock.h"
 #include "utils/fmgroids.h"
@@ -20,11 +19,27 @@
 #define LIMIT_US (120000 * HA_US_PER_MS) /* all duties, and all members asked in vain */
 #define EXIT_US (10000 * HA_US_PER_MS)
 #define PLACE_US (1000 * HA_US_PER_MS)
-#define POLL_MS 200
 
 /* A job in a function that ignores signals must not stop all others. It keeps a worker slot, so there is only one. */
 static BackgroundWorkerHandle *abandoned;
 static Oid abandoned_database;
+
+/* The job that is under way. Its handle is NULL while it waits for a worker slot. */
+static BackgroundWorkerHandle *handle;
+static HaUs launched_us;
+static bool gave_way;
+
+const char *
+ha_job_task(HaJobClient client)
+{
+	static const char *const name[HA_JOB_CLIENT_COUNT + 1] = {
+		[HA_JOB_NAMES] = "names",	  [HA_JOB_RULES] = "rules",		   [HA_JOB_PLANS] = "plans",
+		[HA_JOB_METRICS] = "metrics", [HA_JOB_SIZES] = "sizes",		   [HA_JOB_DUTIES] = "samples",
+		[HA_JOB_UPKEEP] = "upkeep",	  [HA_JOB_CLIENT_COUNT] = "login",
+	};
+
+	return name[client];
+}
 
 /* These commands lock the database, and then wait five seconds for other backends to leave it. */
 bool
@@ -64,75 +79,70 @@ is_available(Oid database)
 
 /* Frees the handle once its worker has ended. */
 static bool
-is_running(BackgroundWorkerHandle **handle)
+is_running(BackgroundWorkerHandle **worker)
 {
 	pid_t pid;
 
-	if (*handle != NULL && GetBackgroundWorkerPid(*handle, &pid) == BGWH_STOPPED)
+	if (*worker != NULL && GetBackgroundWorkerPid(*worker, &pid) == BGWH_STOPPED)
 	{
-		pfree(*handle);
-		*handle = NULL;
+		pfree(*worker);
+		*worker = NULL;
 	}
-	return *handle != NULL;
+	return *worker != NULL;
 }
 
-static void
-pause_briefly(void)
+/* A worker that has just done its work may still hold the place, so this is tried for a moment. */
+static bool
+fails_to_start(const HaJob *job, const char **why)
 {
-	ha_lagring_take();
-	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, POLL_MS, PG_WAIT_EXTENSION);
-	ResetLatch(MyLatch);
-	CHECK_FOR_INTERRUPTS();
-}
-
-/* A worker that has just done its work may still hold the place. */
-static BackgroundWorkerHandle *
-start_job(void)
-{
-	HaUs until_us = ha_clock_boot_us() + PLACE_US;
-	Datum number = UInt32GetDatum(pg_atomic_read_u32(&ha_jobs_shmem->job_number));
-	BackgroundWorkerHandle *handle;
-
-	while ((handle = ha_workers_start(HA_WORKER_JOB, number)) == NULL && ha_clock_boot_us() < until_us)
-		pause_briefly();
-	return handle;
-}
-
-const char *
-ha_job_launch(HaJob *job)
-{
-	HaUs limit_us = ha_clock_boot_us() + LIMIT_US;
-	BackgroundWorkerHandle *handle;
-	bool gave_way = false;
-
-	if (is_running(&abandoned) && abandoned_database == job->database)
-		return "could not terminate an earlier background worker in this database";
+	*why = NULL;
 	if (!is_available(job->database))
-		return NULL;
-	handle = start_job();
+		return true;
+	handle = ha_workers_start(HA_WORKER_JOB, UInt32GetDatum(pg_atomic_read_u32(&ha_jobs_shmem->job_number)));
+	pg_atomic_write_u32(&ha_jobs_shmem->lacks_worker, handle == NULL);
+	*why = "no background worker slot is free; raise max_worker_processes";
+	return handle == NULL && ha_clock_boot_us() > launched_us + PLACE_US;
+}
+
+bool
+ha_job_launch(HaJob *job, const char **why)
+{
+	launched_us = ha_clock_boot_us();
+	gave_way = false;
+	*why = ha_task_refusal(job->database, "job", ha_job_task(HA_JOB_CLIENT_COUNT));
+	if (is_running(&abandoned) && abandoned_database == job->database)
+		*why = "could not terminate an earlier background worker in this database";
+	return *why != NULL || fails_to_start(job, why);
+}
+
+bool
+ha_job_poll(HaJob *job, const char **why)
+{
+	HaUs late_us = ha_clock_boot_us() - launched_us - LIMIT_US;
+
 	if (handle == NULL)
-		return "no background worker slot is free; raise max_worker_processes";
-	while (is_running(&handle))
+		return fails_to_start(job, why);
+	if (is_running(&handle))
 	{
-		gave_way = gave_way || ShutdownRequestPending || ha_job_is_in_the_way(job->database);
-		if (gave_way || ha_clock_boot_us() > limit_us)
+		gave_way = gave_way || ha_job_is_in_the_way(job->database);
+		if (gave_way || late_us > 0)
 			TerminateBackgroundWorker(handle);
-		if (ha_clock_boot_us() > limit_us + EXIT_US && !is_running(&abandoned))
-		{
-			abandoned = handle;
-			abandoned_database = job->database;
-			break;
-		}
-		pause_briefly();
+		if (late_us <= EXIT_US || is_running(&abandoned))
+			return false;
+		abandoned = handle;
+		abandoned_database = job->database;
+		handle = NULL;
 	}
-	if (ha_clock_boot_us() > limit_us)
+	if (late_us > 0 && !job->replied)
 	{
 		job->cpu_us = LIMIT_US;
-		return "the background worker timed out";
+		*why = "the background worker timed out";
 	}
-	if (gave_way || !is_available(job->database))
-		return NULL;
-	return job->state == HA_DATABASE_NOT_CHECKED ?
-		"the background worker could not connect to the database; a system catalog may be locked" :
-		"the background worker exited unexpectedly; see the server log";
+	else if (gave_way || !is_available(job->database))
+		*why = NULL;
+	else
+		*why = job->state == HA_DATABASE_NOT_CHECKED ?
+			"the background worker could not connect to the database; a system catalog may be locked" :
+			"the background worker exited unexpectedly; see the server log";
+	return true;
 }

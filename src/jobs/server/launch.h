@@ -7,10 +7,14 @@
 #include "jobs/server/shmem.h"
 
 /*
- * Runs the job in shared memory, and waits for its end. Returns the reason for whatever it has left undone; NULL if it
- * gave way to a command that drops, renames, moves or copies the database.
+ * Starts the job in shared memory. When these two return true, it has ended, and *why is the reason for whatever it has
+ * left undone; NULL if it gave way to a command that drops, renames, moves or copies the database.
  */
-extern const char *ha_job_launch(HaJob *job);
+extern bool ha_job_launch(HaJob *job, const char **why);
+extern bool ha_job_poll(HaJob *job, const char **why);
+
+/* The name of a job's task, for runtime/server/crashed_tasks.h. */
+extern const char *ha_job_task(HaJobClient client);
 
 /* Does a command wait for all sessions to leave the database, so as to drop, rename, move or copy it? */
 extern bool ha_job_is_in_the_way(Oid database);

@@ -10,12 +10,13 @@
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
+#include "access/xlogrecovery.h"
 #include "catalog/pg_database.h"
 #include "common/clock.h"
 #include "fence/server/gate.h"
 #include "jobs/server/jobs.h"
 #include "jobs/server/launch.h"
-#include "postmaster/interrupt.h"
+#include "runtime/server/crashed_tasks.h"
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/intervals.h"
 #include "runtime/server/workers.h"
@@ -28,7 +29,8 @@
 #define LOGIN_AGAIN_US (15000 * HA_US_PER_MS)
 #define CHECK_US (60000 * HA_US_PER_MS)		 /* without any job for so long, one looks for the extension */
 #define CHECK_EACH_US (10000 * HA_US_PER_MS) /* and so much later for each database */
-#define INVALID_DATABASE (-2)				 /* datconnlimit after an interrupted DROP DATABASE */
+#define REPORT_AGAIN_US (INT64CONST(86400000) * HA_US_PER_MS)
+#define INVALID_DATABASE (-2) /* datconnlimit after an interrupted DROP DATABASE */
 
 /* What is known of a database. */
 typedef struct Place
@@ -46,6 +48,7 @@ typedef struct Place
 
 static HTAB *places;
 static uint32 round_number;
+static HaJob *running;
 static bool of_primary; /* the list was read after recovery */
 
 /* A member writes only while it may acknowledge commits, and does not begin with samples before that. */
@@ -60,7 +63,7 @@ may_write(void)
 bool
 ha_scheduler_may_run(void)
 {
-	return !ShutdownRequestPending && (RecoveryInProgress() ? ha_guc_monitor : may_write());
+	return RecoveryInProgress() ? ha_guc_monitor : may_write();
 }
 
 /* ---- The databases ---- */
@@ -156,19 +159,29 @@ check_interval_us(const Place *place)
 	return CHECK_US + count * CHECK_EACH_US;
 }
 
+static void
+answer_client(const HaJob *job, const char *why)
+{
+	HaJobSlot *slot = &ha_jobs_shmem->slot[job->client];
+
+	if (job->client == HA_JOB_CLIENT_COUNT || job->replied)
+		return;
+	slot->cpu_us = job->cpu_us;
+	ha_job_finish(slot, why != NULL ? HA_JOB_FAILED : HA_JOB_GAVE_WAY, why != NULL ? why : "",
+				  why != NULL ? strlen(why) : 0);
+}
+
 /* Every job also reports whether its database has the extension. */
-static const char *
-launch(HaJob *job)
+static void
+finish(const HaJob *job, const char *why)
 {
 	Place *place = hash_search(places, &job->database, HASH_FIND, NULL);
-	const char *why;
+	bool is_check = job->client == HA_JOB_CLIENT_COUNT;
 	bool changed;
 
-	if (place != NULL && place->login_failure != NULL && ha_clock_boot_us() < place->login_again_us)
-		return place->login_failure;
-	why = ha_job_launch(job);
+	answer_client(job, why);
 	if (place == NULL)
-		return why;
+		return;
 	changed = job->state == HA_DATABASE_NOT_CHECKED || job->state != place->state || place->login_failure != NULL;
 	place->login_failure = job->state == HA_DATABASE_NOT_CHECKED ? why : NULL;
 	place->login_again_us = ha_clock_boot_us() + LOGIN_AGAIN_US;
@@ -177,49 +190,93 @@ launch(HaJob *job)
 		place->needs_update = job->needs_update;
 		place->state = job->state;
 	}
-	if (changed)
+	if (changed || is_check)
 		publish_databases();
-	place->check_us = ha_clock_boot_us() + check_interval_us(place);
-	return why;
+	place->check_us = ha_clock_boot_us() + (is_check && why == NULL ? RETRY_US : check_interval_us(place));
 }
 
-/* Runs what the clients have posted. */
 static void
-serve_clients(void)
+launch(Oid database, HaJobClient client)
 {
-	for (HaJobClient client = 0; client < HA_JOB_CLIENT_COUNT; client++)
+	const Place *place = hash_search(places, &database, HASH_FIND, NULL);
+	const char *why = client != HA_JOB_CLIENT_COUNT ? ha_task_refusal(database, "job", ha_job_task(client)) : NULL;
+	HaJob *job = new_job(database);
+
+	job->client = client;
+	if (place != NULL && place->login_failure != NULL && ha_clock_boot_us() < place->login_again_us)
+		why = place->login_failure;
+	if (why != NULL)
+		answer_client(job, why);
+	else if (ha_job_launch(job, &why))
+		finish(job, why);
+	else
+		running = job;
+}
+
+bool
+ha_scheduler_poll(void)
+{
+	const char *why;
+
+	if (running != NULL && ha_job_poll(running, &why))
 	{
-		HaJobSlot *slot = &ha_jobs_shmem->slot[client];
-		const char *why;
-		HaJob *job;
+		const HaJob *ended = running;
 
-		if (pg_atomic_read_u32(&slot->state) != HA_JOB_POSTED || !ha_scheduler_may_run())
-			continue;
-		pg_read_barrier();
-		job = new_job(slot->database);
-		job->client = client;
-		why = launch(job);
-		if (job->replied)
-			continue;
-		slot->cpu_us = job->cpu_us;
-		ha_job_finish(slot, why != NULL ? HA_JOB_FAILED : HA_JOB_GAVE_WAY, why != NULL ? why : "",
-					  why != NULL ? strlen(why) : 0);
+		running = NULL;
+		finish(ended, why);
 	}
+	return running == NULL;
 }
 
-/* Looks for the extension, if it is time for that or somebody has just installed it. */
-static void
-check(Place *place)
+bool
+ha_scheduler_has_job(void)
 {
-	uint32 installs = pg_atomic_read_u32(ha_job_installs(place->database));
+	return running != NULL;
+}
 
-	if ((installs == place->installs && ha_clock_boot_us() < place->check_us) || !ha_scheduler_may_run())
+/* Looks for the extension, where it is time for that or somebody has just installed it. */
+static void
+launch_check(void)
+{
+	Place *first = NULL;
+	HASH_SEQ_STATUS seq;
+	Place *place;
+
+	hash_seq_init(&seq, places);
+	while ((place = hash_seq_search(&seq)) != NULL)
+	{
+		if (place->installs != pg_atomic_read_u32(ha_job_installs(place->database)))
+			place->check_us = 0;
+		if (place->check_us <= ha_clock_boot_us() && (first == NULL || place->check_us < first->check_us))
+			first = place;
+	}
+	if (first == NULL)
 		return;
-	place->installs = installs;
-	place->check_us = ha_clock_boot_us() + RETRY_US;
-	if (launch(new_job(place->database)) == NULL)
-		place->check_us = ha_clock_boot_us() + RETRY_US;
+	first->installs = pg_atomic_read_u32(ha_job_installs(first->database));
+	first->check_us = ha_clock_boot_us() + RETRY_US;
+	launch(first->database, HA_JOB_CLIENT_COUNT);
 	publish_databases();
+}
+
+/* The clients and the checks take turns, so that a client that always has a request keeps nobody waiting. */
+static void
+launch_next(void)
+{
+	static HaJobClient next = 0;
+
+	for (int i = 0; running == NULL && i <= HA_JOB_CLIENT_COUNT; i++)
+	{
+		HaJobClient client = next;
+
+		next = (next + 1) % (HA_JOB_CLIENT_COUNT + 1);
+		if (client == HA_JOB_CLIENT_COUNT)
+			launch_check();
+		else if (pg_atomic_read_u32(&ha_jobs_shmem->slot[client].state) == HA_JOB_POSTED)
+		{
+			pg_read_barrier();
+			launch(ha_jobs_shmem->slot[client].database, client);
+		}
+	}
 }
 
 static void
@@ -236,7 +293,6 @@ ha_scheduler_turn(void)
 {
 	static HaUs looked_us = 0;
 	uint32 outdated = 0;
-	List *all = NIL;
 	HaUs now_us = ha_clock_now().boot_us;
 	HASH_SEQ_STATUS seq;
 	Place *place;
@@ -248,16 +304,10 @@ ha_scheduler_turn(void)
 		looked_us = now_us;
 		look_at_databases(now_us);
 	}
+	launch_next();
 	hash_seq_init(&seq, places);
 	while ((place = hash_seq_search(&seq)) != NULL)
-		all = lappend(all, place); /* a scan does not survive a commit */
-	for (int i = 0; i < list_length(all); i++)
-	{
-		place = list_nth(all, i);
-		serve_clients();
-		check(place);
 		outdated += of_primary && place->needs_update;
-	}
 	return outdated;
 }
 
@@ -267,4 +317,20 @@ ha_scheduler_rest(void)
 	make_places();
 	of_primary = false;
 	publish_databases();
+}
+
+/* The monitor is registered after our other permanent workers, so it is the first that finds no slot. */
+void
+ha_scheduler_report_lack(void)
+{
+	static HaUs due_us = 0;
+	bool may_connect = !RecoveryInProgress() || HotStandbyActive();
+
+	if (!ha_guc_monitor || !may_connect ||
+		(pg_atomic_read_u32(&ha_shmem->monitor_proc) != 0 && pg_atomic_read_u32(&ha_jobs_shmem->lacks_worker) == 0))
+		due_us = 0;
+	else if (due_us == 0)
+		due_us = ha_clock_boot_us() + ha_interval_us(HA_INTERVAL_WORKER_LACK);
+	else if (ha_clock_boot_us() >= due_us && ha_shmem_say(HA_EVENT(HA_EV_NO_WORKER, HA_ARG_INT(max_worker_processes))))
+		due_us = ha_clock_boot_us() + REPORT_AGAIN_US;
 }

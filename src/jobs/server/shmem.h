@@ -10,7 +10,7 @@
 #define HA_DATABASES_MAX 4096
 #define HA_DATABASE_HASH_SIZE 1021
 
-/* Served in this order. */
+/* They are served in turn. */
 typedef enum HaJobClient
 {
 	HA_JOB_NAMES,
@@ -86,7 +86,8 @@ typedef struct HaJobsShmem
 	HaBox databases_box;
 	HaDatabaseList databases[2];
 	HaJob job;
-	pg_atomic_uint32 job_number; /* grows with each job; a worker with another number has been given up */
+	pg_atomic_uint32 job_number;   /* grows with each job; a worker with another number has been given up */
+	pg_atomic_uint32 lacks_worker; /* 1 if the last job found no free worker slot */
 
 	HaJobSlot slot[HA_JOB_CLIENT_COUNT];
 

@@ -7,13 +7,17 @@
 
 #include "access/xact.h"
 #include "jobs/server/jobs.h"
+#include "jobs/server/launch.h"
 #include "runtime/server/catalog_version.h"
+#include "runtime/server/crashed_tasks.h"
+#include "runtime/server/hook.h"
 #include "runtime/server/workers.h"
 #include "storage/ipc.h"
 #include "tcop/tcopprot.h"
 #include "utils/memutils.h"
 
 static uint32 own_number;
+static emit_log_hook_type prev_emit_log_hook = NULL;
 
 /* The job works on a copy of its order. One that has outlived its monitor, or was abandoned, must report nothing. */
 static void
@@ -58,6 +62,9 @@ run_request(HaJob *job, const char *database)
 
 		if (!ha_job_read(slot, request))
 			elog(ERROR, "could not read the job's temporary file: %m");
+		ha_task_of_process(job->database, "job", ha_job_task(job->client));
+		if (ha_task_begin(job->database, "job", ha_job_task(job->client)) != NULL)
+			proc_exit(0);
 		if (!renamed)
 			function(request, result);
 		reply(job, renamed ? HA_JOB_GAVE_WAY : HA_JOB_DONE, result->data, result->len);
@@ -95,6 +102,26 @@ exit_at_once(void)
 	_exit(0);
 }
 
+/*
+ * A job that gives way, or finds its database dropped or locked, has not failed in a way that the log should report.
+ * The scheduler tells its client what has happened.
+ */
+static void
+end_quietly(ErrorData *error)
+{
+	int code = error->sqlerrcode;
+
+	if (error->elevel == FATAL &&
+		(code == ERRCODE_ADMIN_SHUTDOWN || code == ERRCODE_DATABASE_DROPPED || code == ERRCODE_UNDEFINED_DATABASE ||
+		 code == ERRCODE_LOCK_NOT_AVAILABLE || code == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE))
+	{
+		error->output_to_server = false;
+		(void) atexit(exit_at_once);
+	}
+	if (prev_emit_log_hook != NULL)
+		prev_emit_log_hook(error);
+}
+
 void
 ha_worker_job_main(Datum arg)
 {
@@ -106,10 +133,12 @@ ha_worker_job_main(Datum arg)
 	order = ha_jobs_shmem->job;
 	pg_read_barrier();
 	end_if_superseded();
+	HA_HOOK_INSTALL(emit_log_hook, end_quietly, prev_emit_log_hook);
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
+	ha_task_of_process(job->database, "job", ha_job_task(HA_JOB_CLIENT_COUNT));
 	ha_workers_visit(job->database, "500ms", 0);
-	ha_workers_begin_session("pg_haops monitor");
+	ha_workers_begin_monitoring("pg_haops monitor");
 	check_database(job, &database);
 	publish(job);
 	if (job->client != HA_JOB_CLIENT_COUNT)

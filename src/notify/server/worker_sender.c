@@ -15,6 +15,7 @@
 
 #include "cluster/server/observe.h"
 #include "common/clock.h"
+#include "jobs/server/scheduler.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/interrupt.h"
 #include "cluster/server/hooks.h"
@@ -86,6 +87,7 @@ turn(void)
 	int wait_ms = REST_MS;
 	int next_ms;
 
+	ha_scheduler_report_lack();
 	next_ms = ha_web_serve(now);
 	if (next_ms >= 0)
 		wait_ms = Min(wait_ms, next_ms);

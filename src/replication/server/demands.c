@@ -209,7 +209,9 @@ ha_demands_spare_standbys(const ErrorData *error)
 		return;
 	done = true;
 	control = get_controlfile(DataDir, &whole);
-	if (whole && max_worker_processes <= HA_SETTINGS_WORKERS_MIN)
+	if (whole &&
+		(max_worker_processes <= HA_SETTINGS_WORKERS_MIN ||
+		 max_worker_processes == control->max_worker_processes + HA_SETTINGS_WORKERS_ADDED))
 		max_worker_processes = Min(max_worker_processes, control->max_worker_processes);
 	if (whole && max_wal_senders <= HA_SETTINGS_SENDERS_MIN)
 		max_wal_senders = Min(max_wal_senders, control->max_wal_senders);

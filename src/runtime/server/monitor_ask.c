@@ -9,12 +9,22 @@
 #include "pgtools/login.h"
 #include "pgtools/member_query.h"
 #include "pgtools/pgconn.h"
+#include "pgtools/pgconn_pool.h"
 #include "pgtools/schema.h"
 #include "runtime/server/guc.h"
 #include "runtime/server/monitor_transaction.h"
 
-#define WHO "pg_haops monitor"
 #define LATER_MS 1000
+
+static bool keeps_sessions = false;
+
+void
+ha_monitor_keep_sessions(bool keep)
+{
+	if (keep != keeps_sessions)
+		(keep ? ha_pgconn_pool_begin : ha_pgconn_pool_end)();
+	keeps_sessions = keep;
+}
 
 static bool
 interrupted(void)
@@ -27,7 +37,7 @@ query_by_key(const HaMember *member, const char *database, HaSql sql, int32 limi
 {
 	char path[MAXPGPATH];
 	HaKey key;
-	const HaMemberLogin login = {&key, member, WHO, limit_ms * HA_US_PER_MS, .database = database};
+	const HaMemberLogin login = {&key, member, HA_MONITOR_APPLICATION, limit_ms * HA_US_PER_MS, .database = database};
 	HaKeyError error;
 	PGresult *result;
 
@@ -51,8 +61,8 @@ ha_monitor_ask_rows(const HaMember *member, const char *database, HaSql sql, int
 	bool ok;
 
 	ha_monitor_commit();
-	/* Without a timeout of its own, the member's backend would wait on. */
-	sql.word[0] = psprintf("SET statement_timeout = %d; %s%s", limit_ms + LATER_MS,
+	/* Without a timeout of its own, the member's backend would wait on, also when this machine has failed. */
+	sql.word[0] = psprintf("SET statement_timeout = %d; SET idle_session_timeout = '5min'; %s%s", limit_ms + LATER_MS,
 						   ha_schema_is_used(sql.word[0]) ? HA_SCHEMA_ENTER "; " : "", sql.word[0]);
 	sql.as_literals = true;
 	ha_pgconn_interrupted = interrupted;

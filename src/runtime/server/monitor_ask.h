@@ -10,6 +10,11 @@
 #include "nodes/pg_list.h"
 #include "pgtools/pgconn.h"
 
+#define HA_MONITOR_APPLICATION "pg_haops monitor"
+
+/* While this is on, the sessions of this process stay open between questions, so the members log no further logins. */
+extern void ha_monitor_keep_sessions(bool keep);
+
 /*
  * Asks in the member's database of this name; the first value of the answer, palloc'd, and empty without one. NULL when
  * it is not to be reached within the limit, says an error or too much: then `why`, one line, says so. Gives up when the

@@ -177,7 +177,7 @@ ha_shmem_require(void)
 	if (ha_shmem == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("pg_haops is not loaded"),
-				 errhint("Add \"pg_haops\" to shared_preload_libraries and 6 to max_worker_processes, and restart.")));
+				 errhint("Add \"pg_haops\" to shared_preload_libraries, and restart.")));
 }
 
 /* ---- Latches ---- */

@@ -14,6 +14,7 @@
 #include "catalog/pg_database.h"
 #include "common/clock.h"
 #include "postmaster/bgworker.h"
+#include "runtime/server/crashed_tasks.h"
 #include "status/pure/cluster_event.h"
 #include "postmaster/interrupt.h"
 #include "runtime/server/guc_monitor.h"
@@ -33,34 +34,44 @@
 #define TRIM_US (20000 * HA_US_PER_MS)
 #define CALM_US (30000 * HA_US_PER_MS)
 
+#define WORKERS_MAX 3
+
+/* The state of one worker in this process. */
+typedef struct Worker
+{
+	const HaTurns *turns;
+	HaUs due_us;
+	char told[256];
+	uint64 failures;
+	HaUs failed_us;
+	HaUs counted_us; /* a worker that is woken often fails often */
+} Worker;
+
+static Worker workers[WORKERS_MAX + 1];
 static MemoryContext of_turn;
 
 /* ---- What goes wrong ---- */
 
 /* Logs an error once, until it changes or a turn succeeds. */
 static void
-complain(const HaTurns *turns, const char *text)
+complain(Worker *worker, const char *text)
 {
-	static char told[256] = "";
-	static uint64 failures = 0;
-	static HaUs failed_us = 0;
-	static HaUs counted_us = 0; /* a worker that is woken often fails often */
-	HaEventRecord event = HA_EVENT(turns->trouble, text);
-	bool counts = text != NULL && ha_clock_boot_us() - counted_us >= FAILED_MS * HA_US_PER_MS * 9 / 10;
+	HaEventRecord event = HA_EVENT(worker->turns->trouble, text);
+	bool counts = text != NULL && ha_clock_boot_us() - worker->counted_us >= FAILED_MS * HA_US_PER_MS * 9 / 10;
 
 	if (text != NULL)
-		failed_us = ha_clock_boot_us();
-	else if (ha_clock_boot_us() - failed_us > CALM_US)
-		failures = 0;
-	counted_us = counts ? failed_us : counted_us;
-	if (counts && ++failures % FAILURES_AGAIN == FAILURES_TOLD &&
-		(event.severity == HA_SEVERITY_CRITICAL || failures == FAILURES_TOLD))
+		worker->failed_us = ha_clock_boot_us();
+	else if (ha_clock_boot_us() - worker->failed_us > CALM_US)
+		worker->failures = 0;
+	worker->counted_us = counts ? worker->failed_us : worker->counted_us;
+	if (counts && ++worker->failures % FAILURES_AGAIN == FAILURES_TOLD &&
+		(event.severity == HA_SEVERITY_CRITICAL || worker->failures == FAILURES_TOLD))
 		(void) ha_shmem_say(event);
 	if (text == NULL)
-		told[0] = '\0';
-	else if (strncmp(told, text, sizeof(told) - 1) != 0)
+		worker->told[0] = '\0';
+	else if (strncmp(worker->told, text, sizeof(worker->told) - 1) != 0)
 	{
-		strlcpy(told, text, sizeof(told));
+		strlcpy(worker->told, text, sizeof(worker->told));
 		ereport(WARNING,
 				(errmsg("pg_haops: %s in database \"%s\": %s", ha_event_brief(&event, HA_LANGUAGE_EN).text,
 						ha_guc_database, text),
@@ -69,26 +80,95 @@ complain(const HaTurns *turns, const char *text)
 }
 
 static int
-guarded_turn(const HaTurns *turns)
+guarded_turn(Worker *worker)
 {
+	const char *refusal = ha_task_of_worker(worker->turns->name);
 	volatile int wait_ms = FAILED_MS;
 
+	if (refusal != NULL)
+	{
+		complain(worker, refusal);
+		return FAILED_MS;
+	}
 	PG_TRY();
 	{
-		wait_ms = turns->turn();
+		wait_ms = worker->turns->turn();
 		ha_monitor_commit();
-		complain(turns, NULL);
+		complain(worker, NULL);
 	}
 	PG_CATCH();
 	{
 		const char *message = ha_monitor_catch_error(of_turn);
 
-		turns->failed();
-		complain(turns, message);
+		ha_task_end();
+		worker->turns->failed();
+		complain(worker, message);
 	}
 	PG_END_TRY();
 	pgstat_report_stat(true);
 	return wait_ms;
+}
+
+/* ---- A round of turns ---- */
+
+/* Planning leaves megabytes of free heap between the caches' blocks. */
+static void
+return_memory(void)
+{
+#ifdef __GLIBC__
+	static HaUs due_us = 0;
+
+	if (ha_clock_boot_us() < due_us)
+		return;
+	due_us = ha_clock_boot_us() + TRIM_US;
+	(void) malloc_trim(0);
+#endif
+}
+
+/* The latch does not say for whom it was set, so all workers are due then. */
+static void
+wait_until(HaUs until_us)
+{
+	long wait_ms = (long) ((until_us - ha_clock_boot_us() + HA_US_PER_MS - 1) / HA_US_PER_MS);
+	int events = WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, Max(wait_ms, 1),
+						   PG_WAIT_EXTENSION);
+
+	ResetLatch(MyLatch);
+	CHECK_FOR_INTERRUPTS();
+	for (Worker *worker = workers; (events & WL_LATCH_SET) != 0 && worker->turns != NULL; worker++)
+		worker->due_us = 0;
+	if (ConfigReloadPending)
+	{
+		ConfigReloadPending = false;
+		ProcessConfigFile(PGC_SIGHUP);
+	}
+}
+
+/* Gives a turn to each worker that is due and has the database that it needs. Returns when the next one is due. */
+static HaUs
+take_turns(void)
+{
+	HaUs next_us = HA_US_NEVER;
+
+	for (Worker *worker = workers; worker->turns != NULL; worker++)
+	{
+		if (worker->turns->database_bad != NULL && !OidIsValid(MyDatabaseId))
+			continue;
+		if (ha_clock_boot_us() >= worker->due_us)
+		{
+			int wait_ms;
+
+			MemoryContextSwitchTo(of_turn);
+			MemoryContextReset(of_turn);
+			wait_ms = guarded_turn(worker);
+			if (worker->turns->always != NULL)
+				wait_ms = Min(wait_ms, worker->turns->always());
+			worker->due_us = ha_clock_boot_us() + wait_ms * HA_US_PER_MS;
+		}
+		next_us = Min(next_us, worker->due_us);
+	}
+	return_memory();
+	return next_us;
 }
 
 /* ---- The database ---- */
@@ -97,6 +177,7 @@ guarded_turn(const HaTurns *turns)
 static bool
 database_is_there(const char *name)
 {
+	MemoryContext caller = CurrentMemoryContext;
 	Relation relation;
 	TableScanDesc scan;
 	HeapTuple tuple;
@@ -115,7 +196,15 @@ database_is_there(const char *name)
 	table_endscan(scan);
 	table_close(relation, AccessShareLock);
 	CommitTransactionCommand();
+	MemoryContextSwitchTo(caller);
 	return found;
+}
+
+static void
+connect_without_database(void)
+{
+	ha_workers_connect(NULL);
+	SetConfigOption("default_transaction_isolation", "read committed", PGC_USERSET, PGC_S_SESSION);
 }
 
 /*
@@ -131,17 +220,12 @@ connect_to(const char *database, pg_atomic_uint32 *bad)
 		pg_atomic_write_u32(bad, 0);
 		return;
 	}
-	ha_workers_connect(NULL);
+	connect_without_database();
 	while (strcmp(database, ha_guc_database) == 0 && !database_is_there(database))
 	{
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ABSENT_MS, PG_WAIT_EXTENSION);
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
-		if (ConfigReloadPending)
-		{
-			ConfigReloadPending = false;
-			ProcessConfigFile(PGC_SIGHUP);
-		}
+		HaUs next_us = take_turns();
+
+		wait_until(Min(next_us, ha_clock_boot_us() + ABSENT_MS * HA_US_PER_MS));
 	}
 	pg_atomic_write_u32(bad, 0);
 	proc_exit(1);
@@ -149,51 +233,45 @@ connect_to(const char *database, pg_atomic_uint32 *bad)
 
 /* ---- The loop ---- */
 
-/* Planning leaves megabytes of free heap between the caches' blocks. */
+/* Other extensions' hooks run in a login, too. */
 static void
-return_memory(void)
+wait_while_login_crashes(void)
 {
-#ifdef __GLIBC__
-	static HaUs due_us = 0;
+	const char *refusal;
 
-	if (ha_clock_boot_us() < due_us)
-		return;
-	due_us = ha_clock_boot_us() + TRIM_US;
-	(void) malloc_trim(0);
-#endif
+	while ((refusal = ha_task_of_worker("login")) != NULL)
+	{
+		for (Worker *worker = workers; worker->turns != NULL; worker++)
+			complain(worker, refusal);
+		wait_until(ha_clock_boot_us() + FAILED_MS * HA_US_PER_MS);
+	}
 }
 
 void
-ha_turns_run(const HaTurns *turns)
+ha_turns_run(const HaTurns *all, int count)
 {
-	char *database;
+	pg_atomic_uint32 *database_bad = NULL;
+	char *database = pstrdup(ha_guc_database);
 
+	for (int i = 0; i < Min(count, WORKERS_MAX); i++)
+	{
+		workers[i].turns = &all[i];
+		database_bad = all[i].database_bad != NULL ? all[i].database_bad : database_bad;
+	}
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
-	database = pstrdup(ha_guc_database);
-	connect_to(database, turns->database_bad);
-	ha_workers_begin_session(turns->name);
 	of_turn = AllocSetContextCreate(TopMemoryContext, "pg_haops turn", ALLOCSET_DEFAULT_SIZES);
-	for (;;)
+	wait_while_login_crashes();
+	if (database_bad != NULL)
 	{
-		int wait_ms;
-
-		CHECK_FOR_INTERRUPTS();
-		MemoryContextSwitchTo(of_turn);
-		MemoryContextReset(of_turn);
-		if (ConfigReloadPending)
-		{
-			ConfigReloadPending = false;
-			ProcessConfigFile(PGC_SIGHUP);
-			if (strcmp(database, ha_guc_database) != 0)
-				proc_exit(1); /* it is started again, in the other database */
-		}
-		wait_ms = guarded_turn(turns);
-		return_memory();
-		if (turns->always != NULL)
-			wait_ms = Min(wait_ms, turns->always());
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, Max(wait_ms, 1), PG_WAIT_EXTENSION);
-		ResetLatch(MyLatch);
+		connect_to(database, database_bad);
+		ha_workers_begin_monitoring(psprintf("pg_haops %s", all[0].name));
 	}
+	else
+		connect_without_database();
+	CHECK_FOR_INTERRUPTS();
+	while (database_bad == NULL || strcmp(database, ha_guc_database) == 0)
+		wait_until(take_turns());
+	proc_exit(1); /* it is started again, in the other database */
 }

@@ -28,15 +28,16 @@ static const struct
 	const char *function;
 	bool permanent;
 	bool connects;	  /* so it starts only when the data is consistent */
-	bool only_member; /* a server without a cluster has none */
+	bool only_member; /* a server without a cluster has none, or gives its work to the monitor */
 	bool unreserved;  /* it works for a person's command, which can fail for want of a place */
 } kinds[HA_WORKER_KINDS] = {
 	[HA_WORKER_HA] = {"ha", "ha_worker_ha_main", .permanent = true, .only_member = true},
 	[HA_WORKER_MAINTENANCE] = {"maintenance", "ha_worker_maintenance_main", .permanent = true, .only_member = true},
 	[HA_WORKER_VOLUMES] = {"volumes", "ha_worker_volumes_main", .permanent = true, .only_member = true},
 	[HA_WORKER_SENDER] = {"sender", "ha_worker_sender_main", .permanent = true},
-	[HA_WORKER_ALERTS] = {"alerts", "ha_worker_alerts_main", .permanent = true, .connects = true},
-	[HA_WORKER_SAMPLER] = {"sampler", "ha_worker_sampler_main", .permanent = true, .connects = true},
+	[HA_WORKER_ALERTS] = {"alerts", "ha_worker_alerts_main", .permanent = true, .connects = true, .only_member = true},
+	[HA_WORKER_SAMPLER] = {"sampler", "ha_worker_sampler_main", .permanent = true, .connects = true,
+						   .only_member = true},
 	[HA_WORKER_MONITOR] = {"monitor", "ha_worker_monitor_main", .permanent = true, .connects = true},
 	[HA_WORKER_RULES] = {"rules", "ha_worker_rules_main", .connects = true},
 	[HA_WORKER_LOGIN] = {"login", "ha_worker_login_main", .connects = true, .only_member = true},
@@ -200,6 +201,53 @@ ha_workers_begin_session(const char *name)
 	}
 	SetConfigOption("application_name", name, PGC_SUSET, PGC_S_SESSION);
 	ha_workers_callbacks.session_begun();
+}
+
+/*
+ * These settings keep other extensions from recording our own periodic statements. A user's rule gets the first two
+ * back, because an auditor must see what users run.
+ */
+static const char *const quiet_setting[][2] = {
+	{"pgaudit.log", "none"},
+	{"pgaudit.role", ""},
+	{"auto_explain.log_min_duration", "-1"},
+	{"pg_qualstats.enabled", "off"},
+	{"pg_stat_kcache.track", "none"},
+	{"pg_stat_monitor.pgsm_track", "none"},
+	{"pg_store_plans.track", "none"},
+};
+#define AUDIT_SETTINGS 2
+
+static bool quiet;
+
+void
+ha_workers_be_quiet(void)
+{
+	quiet = true;
+	for (size_t i = 0; i < lengthof(quiet_setting); i++)
+	{
+		if (GetConfigOption(quiet_setting[i][0], true, false) != NULL)
+			(void) set_config_option(quiet_setting[i][0], quiet_setting[i][1], PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SET,
+									 true, DEBUG1, false);
+	}
+}
+
+void
+ha_workers_be_audited(void)
+{
+	for (size_t i = 0; quiet && i < AUDIT_SETTINGS; i++)
+	{
+		if (GetConfigOption(quiet_setting[i][0], true, false) != NULL)
+			(void) set_config_option(quiet_setting[i][0], NULL, PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0,
+									 false);
+	}
+}
+
+void
+ha_workers_begin_monitoring(const char *name)
+{
+	ha_workers_begin_session(name);
+	ha_workers_be_quiet();
 }
 
 void

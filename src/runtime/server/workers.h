@@ -72,6 +72,15 @@ extern void ha_workers_keep_encoding(void);
  */
 extern void ha_workers_begin_session(const char *name);
 
+/* The same for a worker that monitors, whose statements other extensions are not to audit, log or count. */
+extern void ha_workers_begin_monitoring(const char *name);
+
+/* Only that last part, for the session in which another member or the backup server asks its periodic questions. */
+extern void ha_workers_be_quiet(void);
+
+/* Statements of such a worker are audited as the server's settings say, until the current GUC nest level ends. */
+extern void ha_workers_be_audited(void);
+
 /* A setting that the query names, and of which such a session has a value of its own; NULL: none. */
 extern const char *ha_workers_own_setting(const char *query);
 

@@ -23,8 +23,8 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 #include "utils/varlena.h"
-#include "pgtools/pgconn_pool.h"
 
+#define AGAIN_US (15000 * HA_US_PER_MS) /* after a finding, or no answer */
 #define FAILING_US (15000 * HA_US_PER_MS)
 #define SILENT_US (40000 * HA_US_PER_MS) /* four looks in a row */
 #define FIRST_US (900 * HA_US_PER_MS)
@@ -43,8 +43,9 @@
 	"SELECT oid, datname FROM pg_database WHERE datallowconn AND NOT datistemplate AND datconnlimit NOT IN (-2, 0)" \
 	" AND oid NOT IN (" LOCKED_SQL ")" \
 	" AND has_database_privilege(oid, 'CONNECT') ORDER BY oid < $1, oid LIMIT 4"
-#define LACKING_SQL \
-	"SELECT extname FROM pg_extension WHERE extname NOT IN (SELECT name FROM pg_available_extensions) ORDER BY 1"
+#define AVAILABLE_SQL "SELECT ARRAY(SELECT name FROM pg_available_extensions)"
+#define UNAVAILABLE_SQL "SELECT ARRAY(SELECT unnest($1::name[]) EXCEPT SELECT name FROM pg_available_extensions)"
+#define LACKING_SQL "SELECT extname FROM pg_extension WHERE extname = ANY ($1::name[]) ORDER BY 1"
 #define LOGINS_SQL "SET " HA_LOGIN_GIVEN " = $1; SHOW pg_haops.shown_logins"
 #define FINDING_FILE "locks_out"
 
@@ -191,50 +192,31 @@ refusal_by_role(const HaStatus *status, const ConfigVariable *files)
 	return text != NULL ? psprintf("%s (set for a role or database; see pg_db_role_setting)", text) : NULL;
 }
 
-/* One whose files the leader has, and this member has not; NULL = none is known. */
-static char *
-lacking_extension(const HaStatus *status, const char *database)
-{
-	const HaMember *self = ha_config_member(&status->config, status->id);
-	const HaMember *leader = ha_config_member(&status->config, status->leader);
-	List *here;
-	List *there;
-
-	if (!ha_monitor_ask_rows(self, database, HA_SQL(LACKING_SQL), ASK_LIMIT_MS, &here, &why) || here == NIL ||
-		!ha_monitor_ask_rows(leader, database, HA_SQL(LACKING_SQL), ASK_LIMIT_MS, &there, &why))
-		return NULL;
-	for (int i = 0; i < list_length(here); i++)
-	{
-		char *name = *(char **) list_nth(here, i);
-		bool lacks_there = false;
-
-		for (int k = 0; k < list_length(there); k++)
-			lacks_there |= strcmp(name, *(char **) list_nth(there, k)) == 0;
-		if (!lacks_there)
-			return name;
-	}
-	return NULL;
-}
-
-/* A few databases at each look, in turns. One with a finding is the first at the next. */
+/*
+ * Databases are looked at only if the leader has the files of an extension and this member has not: a few at each look,
+ * in turns. One with a finding is the first at the next.
+ */
 static char *
 refusal_by_extension(const HaStatus *status)
 {
 	static Oid next = InvalidOid;
 	const HaMember *self = ha_config_member(&status->config, status->id);
+	const char *available = answer_of(status, status->leader, HA_SQL(AVAILABLE_SQL));
+	const char *missing = available != NULL ? answer_of(status, status->id, HA_SQL(UNAVAILABLE_SQL, available)) : NULL;
 	List *rows;
 
-	if (!ha_monitor_ask_rows(self, HA_LOGIN_DATABASE, HA_SQL(DATABASES_SQL, ha_pgconn_number(next).text), ASK_LIMIT_MS,
+	if (missing == NULL || strcmp(missing, "{}") == 0 ||
+		!ha_monitor_ask_rows(self, HA_LOGIN_DATABASE, HA_SQL(DATABASES_SQL, ha_pgconn_number(next).text), ASK_LIMIT_MS,
 							 &rows, &why))
 		return NULL;
 	for (int i = 0; i < list_length(rows); i++, next++)
 	{
 		char **row = list_nth(rows, i);
 		const char *database = row[1];
-		const char *name = lacking_extension(status, database);
+		const char *name = ha_monitor_ask(self, database, HA_SQL(LACKING_SQL, missing), ASK_LIMIT_MS, &why);
 
 		next = atooid(row[0]);
-		if (name != NULL)
+		if (name != NULL && name[0] != '\0')
 			return psprintf("extension \"%s\" of database \"%s\" is not installed on this machine; install its "
 							"package",
 							name, database);
@@ -316,6 +298,7 @@ ha_logins_look(void)
 	static HaUs due_us = 0;
 	static bool warned = false;
 	static HaId compared_with = 0;
+	static HaTerm compared_in = 0;
 	static TimestampTz reloaded_at = 0;
 	HaUs now_us = ha_clock_boot_us();
 	char *text;
@@ -323,16 +306,19 @@ ha_logins_look(void)
 	if (!RecoveryInProgress() && !warned && pg_atomic_read_u32(&ha_settings_shmem->locks_out) != 0)
 		warned = warn_of_leader(compared_with);
 	due_us = due_us != 0 ? due_us : now_us + FIRST_US;
-	if ((now_us < due_us && (reloaded_at == 0 || reloaded_at == PgReloadTime)) || !ha_shmem_status(&status) ||
-		!status.has_config || status.role != HA_ROLE_FOLLOWER || status.leader == 0 ||
-		status.joined_term != status.term)
+	if (!RecoveryInProgress() || !ha_shmem_status(&status) || !status.has_config || status.role != HA_ROLE_FOLLOWER ||
+		status.leader == 0 || status.joined_term != status.term ||
+		(now_us < due_us && (reloaded_at == 0 || (reloaded_at == PgReloadTime && compared_in == status.term))))
 		return;
-	due_us = now_us + ha_interval_us(HA_INTERVAL_LOGIN_CHECK);
+	due_us = now_us + Min(ha_interval_us(HA_INTERVAL_LOGIN_CHECK), AGAIN_US);
 	reloaded_at = PgReloadTime;
 	compared_with = status.leader;
-	ha_pgconn_pool_begin();
+	compared_in = status.term;
+	ha_monitor_keep_sessions(true);
 	text = find_refusal(&status);
-	ha_pgconn_pool_end();
+	ha_monitor_keep_sessions(false);
+	if (text != NULL && text[0] == '\0')
+		due_us = now_us + ha_interval_us(HA_INTERVAL_LOGIN_CHECK);
 	if (text != NULL)
 		tell(text);
 	pg_atomic_write_u32(&ha_settings_shmem->logins_tried, 1);

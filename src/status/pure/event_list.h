@@ -494,6 +494,18 @@
 	  .title = {"the cluster has gone back to the previous major version on %o", "集群已在 %o 上回退到上一个主版本"}, \
 	  .advice = {"Copy the rows that you need from an upgraded node. Then run pg_haops upgrade --major there with " \
 				 "the old programs.", \
-				 "请先从已升级的节点导出需要的数据，再在这些节点上用旧版本的程序运行 pg_haops upgrade --major。"})
+				 "请先从已升级的节点导出需要的数据，再在这些节点上用旧版本的程序运行 pg_haops upgrade --major。"}) \
+	X(TASK_CRASHED, HA_EVENT_KIND_SERVER, WARNING, \
+	  "monitoring task \"%1\" crashed this server in the database with OID #2, and is stopped", \
+	  "监控任务 \"%1\" 在 OID 为 %2 的数据库中导致本服务器崩溃，该任务已停止") \
+	X(TASKS_RETRIED, HA_EVENT_KIND_SERVER, INFO, "monitoring tasks that were stopped after a crash are tried again", \
+	  "重新尝试因崩溃而停止的监控任务") \
+	X(NO_WORKER, HA_EVENT_KIND_SERVER, WARNING, \
+	  "monitoring is incomplete: all #1 background worker slots have been in use for a minute", \
+	  "监控不完整：全部 %1 个后台工作进程槽位已被占用一分钟", .sent = true, \
+	  .title = {"%o has no free background worker", "%o 没有空闲的后台工作进程"}, \
+	  .advice = {"Parallel queries, subscriptions and other extensions cannot start workers either. Raise " \
+				 "max_worker_processes, on standbys first, and restart.", \
+				 "并行查询、订阅和其他扩展同样无法启动工作进程。请调大 max_worker_processes（先改备库）并重启。"})
 
 #endif

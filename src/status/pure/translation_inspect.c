@@ -97,6 +97,8 @@ const HaTranslation ha_translations_inspect[] = {
 	{"could not terminate an earlier background worker in this database", "无法终止该数据库中先前的后台工作进程"},
 	{"no background worker slot is free; raise max_worker_processes",
 	 "没有空闲的后台工作进程槽位；请调大 max_worker_processes"},
+	{"stopped after a crash of the server; haops.retry_monitoring() tries again",
+	 "因服务器崩溃而停止；执行 haops.retry_monitoring() 可重试"},
 	{"the background worker timed out", "后台工作进程超时"},
 	{"the background worker could not connect to the database; a system catalog may be locked",
 	 "后台工作进程无法连接数据库；可能有系统表被锁定"},

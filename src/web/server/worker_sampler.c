@@ -12,11 +12,13 @@
 #include "common/clock.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/interrupt.h"
+#include "runtime/server/crashed_tasks.h"
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/sandbox.h"
 #include "runtime/server/shmem.h"
 #include "runtime/server/turns.h"
 #include "jobs/server/jobs.h"
+#include "utils/plancache.h"
 #include "web/server/database_sheets.h"
 #include "web/server/sheet_query.h"
 #include "web/server/shmem.h"
@@ -67,6 +69,21 @@ publish(HaSampleId id)
 }
 
 static void
+note_failure(void)
+{
+	Sample *sample;
+
+	if (running == HA_SAMPLE_COUNT)
+		return;
+	sample = &samples[running];
+	sample->due_us = ha_clock_boot_us() + (ha_sampling_wait_us(&ha_sampling[running], 0) << sample->failures);
+	sample->failures = Min(sample->failures + 1, FAILURES_MAX);
+	sample->sheet.failed = true;
+	publish(running);
+	running = HA_SAMPLE_COUNT;
+}
+
+static void
 take(HaSampleId id)
 {
 	Sample *sample = &samples[id];
@@ -75,6 +92,11 @@ take(HaSampleId id)
 	bool warm = sample->plan != NULL || ha_sampling[id].period_s >= 60; /* else it has to fill the caches */
 
 	running = id;
+	if (ha_task_begin(MyDatabaseId, "sample", ha_sampling[id].name) != NULL)
+	{
+		note_failure();
+		return;
+	}
 	if (id == HA_SAMPLE_LOAD)
 		ha_sampler_load_callback(&sample->sheet);
 	else if (id == HA_SAMPLE_WATCHED)
@@ -83,6 +105,7 @@ take(HaSampleId id)
 		ha_upkeep_sheet(&sample->sheet);
 	else
 		ha_sheet_query(id, HA_SAMPLING_TOP, &sample->plan, &sample->sheet);
+	ha_task_end();
 	running = HA_SAMPLE_COUNT;
 	sample->failures = 0;
 	sample->due_us = began_us + ha_sampling_wait_us(&ha_sampling[id], warm ? ha_job_cpu_us() - used_us : 0);
@@ -91,20 +114,6 @@ take(HaSampleId id)
 	sample->sheet.taken_us = ha_clock_boot_us();
 	sample->sheet.took_us = sample->sheet.taken_us - began_us;
 	publish(id);
-}
-
-static void
-note_failure(void)
-{
-	Sample *sample = &samples[running];
-
-	if (running == HA_SAMPLE_COUNT)
-		return;
-	sample->due_us = ha_clock_boot_us() + (ha_sampling_wait_us(&ha_sampling[running], 0) << sample->failures);
-	sample->failures = Min(sample->failures + 1, FAILURES_MAX);
-	sample->sheet.failed = true;
-	publish(running);
-	running = HA_SAMPLE_COUNT;
 }
 
 /* ---- The process ---- */
@@ -120,9 +129,12 @@ record_history(void)
 {
 	int wait_ms;
 
+	if (!may_read() || ha_task_begin(MyDatabaseId, "history", "recording") != NULL)
+		return TURN_MS;
 	history_fails = true;
-	wait_ms = may_read() ? ha_sampler_history_callback() : TURN_MS;
+	wait_ms = ha_sampler_history_callback();
 	history_fails = false;
+	ha_task_end();
 	return wait_ms;
 }
 
@@ -152,22 +164,31 @@ may_rest(void)
 	return rests;
 }
 
+static void
+begin(void)
+{
+	/* Unlike palloc0(), calloc() does not touch the pages, of which a sheet uses few. */
+	samples = calloc(HA_SAMPLE_COUNT, sizeof(Sample));
+	if (samples == NULL)
+		ereport(FATAL, errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of memory"));
+	SetConfigOption("stats_fetch_consistency", "none", PGC_SUSET, PGC_S_SESSION);
+	ResetPlanCache();				   /* The sandbox must see the plans of a worker that shares this process. */
+	ha_rights_begin(InvalidOid, NULL); /* no code but that of superusers, until the process ends */
+}
+
 static int
 turn(void)
 {
-	static bool begun = false;
 	static bool recovered = false;
 	bool rests;
 	bool promoted = recovered && !RecoveryInProgress(); /* what was sampled is a standby's */
 
-	if (!is_wanted())
+	if (!is_wanted() && ha_preflight_member)
 		proc_exit(1); /* the next one waits without a database */
-	if (!begun)
-	{
-		begun = true;
-		SetConfigOption("stats_fetch_consistency", "none", PGC_SUSET, PGC_S_SESSION);
-		ha_rights_begin(InvalidOid, NULL); /* no code but that of superusers, until the process ends */
-	}
+	if (!is_wanted())
+		return TURN_MS;
+	if (samples == NULL)
+		begin();
 	recovered = RecoveryInProgress();
 	if (!ha_web_wants_samples())
 		return record_history();
@@ -202,20 +223,20 @@ soon_again(void)
 	return TURN_MS;
 }
 
+HaTurns
+ha_sampler_turns(void)
+{
+	return (HaTurns){.name = "sampler",
+					 .trouble = HA_EV_NO_SAMPLE,
+					 .turn = turn,
+					 .failed = note_failure,
+					 .always = soon_again,
+					 .database_bad = &ha_web_shmem->sampler_database_bad};
+}
+
 void
 ha_worker_sampler_main(Datum arg)
 {
-	const HaTurns turns = {.name = "pg_haops sampler",
-						   .trouble = HA_EV_NO_SAMPLE,
-						   .turn = turn,
-						   .failed = note_failure,
-						   .always = soon_again,
-						   .database_bad = &ha_web_shmem->sampler_database_bad};
-
-	/* Unlike palloc0(), calloc() does not touch the pages, of which a sheet uses few. */
-	samples = calloc(HA_SAMPLE_COUNT, sizeof(Sample));
-	if (samples == NULL)
-		ereport(FATAL, errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of memory"));
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
 	pqsignal(SIGTERM, SignalHandlerForShutdownRequest);
 	BackgroundWorkerUnblockSignals();
@@ -233,5 +254,5 @@ ha_worker_sampler_main(Datum arg)
 	pqsignal(SIGTERM, die);
 	if (ShutdownRequestPending)
 		proc_exit(1);
-	ha_turns_run(&turns);
+	ha_turns_run((HaTurns[]){ha_sampler_turns()}, 1);
 }

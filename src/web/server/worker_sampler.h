@@ -1,10 +1,14 @@
 /*
- * worker_sampler.h: lets a higher domain work in the sampler.
+ * worker_sampler.h: lets a higher domain work in the sampler, or take its turns.
  */
 #ifndef HA_WEB_SERVER_WORKER_SAMPLER_H
 #define HA_WEB_SERVER_WORKER_SAMPLER_H
 
+#include "runtime/server/turns.h"
 #include "web/pure/sheet.h"
+
+/* Without a cluster, the monitor's process takes these turns. */
+extern HaTurns ha_sampler_turns(void);
 
 /* Fills the sheet of HA_SAMPLE_LOAD. Set in _PG_init. */
 extern void (*ha_sampler_load_callback)(HaSheet *sheet);

@@ -28,7 +28,8 @@ $story->wrong('disk', b => 95);
 ok($story->until_taken('feishu', qr/could not store alerts/, 1, 120), 'tables that take no alert, as on a full disk');
 $locker->close;
 
-$cluster->sql('n1', 'ALTER SYSTEM SET max_worker_processes = 5');
+HaOps::shorten(WORKER_LACK => 2000);
+$cluster->sql('n1', 'ALTER SYSTEM SET max_worker_processes = 3');
 $cluster->stop('n1');
 $cluster->start('n1');
 ok($cluster->until_logged('n1', qr/could not evaluate alert rules/), 'without a free worker the log says so');
@@ -36,6 +37,18 @@ unlike(($story->until_taken('feishu', qr/no background worker/))[0]{text}, qr/me
 	'the channel is told, in words for a server alone');
 like(join('', $cluster->run(qw(psql -X -d postgres -h), $cluster->dir, '-p', $cluster->node('n1')->{port}, '-c',
 	'TABLE haops.alerts')), qr/alert rules are not being evaluated.*max_worker_processes/s, 'and so does the view');
+ok($story->until_taken('feishu', qr/all 3 background worker slots/), 'so is a lack of workers for other databases');
+
+for my $slots (2, 5)
+{
+	$cluster->sql('n1', "ALTER SYSTEM SET max_worker_processes = $slots");
+	$cluster->stop('n1');
+	$cluster->start('n1');
+	ok($story->until_taken('feishu', qr/all 2 background worker slots/), 'and for the monitor itself') if $slots == 2;
+}
+$story->sql('CREATE DATABASE shop');
+$story->rule('elsewhere', query => 'SELECT 99 AS value, current_database() AS thing', databases => '{*}');
+ok($story->until_taken('feishu', qr/shop is at 99/), 'four workers are enough, beside the launcher of subscriptions');
 
 $cluster->sql('n1', "ALTER SYSTEM SET shared_preload_libraries = 'plpgsql'");
 $cluster->stop('n1');

@@ -32,6 +32,7 @@ COMMENT ON FUNCTION haops_internal.this_database() IS 'OID of the current databa
 -- The monitor asks every member the same query. pg_stat_database shows a manual reset of the counters. A crash resets
 -- all counters of the server at once, which shows only in the server-wide ones. The answer contains ages, not times,
 -- because clocks differ. Without track_counts nothing is counted: the counters then start now, again and again.
+-- Indexes that no view judges are left out, because our own queries would change the sample each time.
 CREATE FUNCTION haops_internal.index_usage_query() RETURNS text
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
@@ -49,7 +50,10 @@ AS $$
 					pg_catalog.pg_stat_get_numscans(i.indexrelid), pg_catalog.pg_stat_get_tuples_returned(i.indexrelid),
 					pg_catalog.pg_stat_get_tuples_fetched(i.indexrelid), %s))
 				FROM pg_catalog.pg_index i
-				WHERE i.indexrelid >= 16384 AND pg_catalog.pg_stat_get_numscans(i.indexrelid) > 0))
+				WHERE i.indexrelid >= 16384 AND pg_catalog.pg_stat_get_numscans(i.indexrelid) > 0
+					AND (SELECT c.relnamespace FROM pg_catalog.pg_class c WHERE c.oid = i.indexrelid) NOT IN (
+						SELECT n.oid FROM pg_catalog.pg_namespace n
+						WHERE n.nspname IN ('haops', 'haops_internal', 'pg_toast'))))
 		FROM pg_catalog.pg_stat_bgwriter b, pg_catalog.pg_stat_archiver a, pg_catalog.pg_stat_wal w,
 			pg_catalog.pg_stat_database d
 		WHERE d.datname = pg_catalog.current_database()$query$,
@@ -93,8 +97,9 @@ BEGIN
 	END IF;
 	INSERT INTO haops_internal.index_usage_member AS m (member, is_primary, in_database)
 	SELECT d.member, d.this_server, of_database FROM haops_internal.data_members() d
-	ON CONFLICT (in_database, member) DO UPDATE SET is_primary = excluded.is_primary
-	WHERE m.is_primary <> excluded.is_primary;
+	WHERE NOT EXISTS (SELECT FROM haops_internal.index_usage_member k -- a conflict would lock the row, which writes WAL
+		WHERE (k.in_database, k.member, k.is_primary) = (of_database, d.member, d.this_server))
+	ON CONFLICT (in_database, member) DO UPDATE SET is_primary = excluded.is_primary;
 
 	gone := ARRAY(SELECT index_relation FROM (
 		SELECT index_relation, whole_table FROM haops_internal.index_seen WHERE in_database = of_database
@@ -141,6 +146,9 @@ AS $$
 		fed_other_at = CASE WHEN (answer ->> 'feeds_other')::boolean THEN clock_timestamp() ELSE fed_other_at END
 	FROM (SELECT clock_timestamp() - make_interval(secs => (answer ->> 'counted_s')::float8)) AS c (since)
 	WHERE (in_database, member) = (of_database, of_member)
+		AND (fault IS NULL AND since < counted_since + interval '1 min'
+			AND (answer ->> 'feeds_other')::boolean = (fed_other_at >= taken_at IS TRUE)
+			AND haops_internal.sample_can_wait(taken_at)) IS NOT TRUE
 $$;
 COMMENT ON FUNCTION haops_internal.index_usage_store(text, json, oid) IS
 'stores the answer of a member to haops_internal.index_usage_query()';
@@ -150,7 +158,8 @@ CREATE FUNCTION haops_internal.index_usage_missed(of_member text, why text,
 LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
-	UPDATE haops_internal.index_usage_member SET fault = why WHERE (in_database, member) = (of_database, of_member)
+	UPDATE haops_internal.index_usage_member SET fault = why
+	WHERE (in_database, member) = (of_database, of_member) AND fault IS DISTINCT FROM why
 $$;
 COMMENT ON FUNCTION haops_internal.index_usage_missed(text, text, oid) IS
 'stores why a member did not answer haops_internal.index_usage_query()';

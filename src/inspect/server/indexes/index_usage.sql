@@ -38,7 +38,7 @@ CREATE VIEW haops_internal.unused_indexes AS
 					haops_internal.msg('index.sample_old', m.member,
 						pg_catalog.concat(pg_catalog.date_trunc('second', m.taken_at)))) ORDER BY m.member)
 				FILTER (WHERE m.fault IS NOT NULL OR m.taken_at IS NULL OR m.counted_since IS NULL
-					OR m.taken_at < pg_catalog.clock_timestamp() - interval '1 hour')) AS unheard,
+					OR m.taken_at < pg_catalog.clock_timestamp() - haops_internal.sample_lifetime())) AS unheard,
 			-- The owner of a database is not to have others' indexes dropped; and his value hides the server's.
 			coalesce((SELECT CASE p.source WHEN 'database' THEN greatest(p.setting::bigint, 366 * 86400)
 				ELSE p.setting::bigint END FROM pg_catalog.pg_settings p WHERE p.name = 'pg_haops.unused_index_after'),
@@ -128,7 +128,7 @@ CREATE VIEW haops_internal.unused_indexes AS
 					AND s.slot_name !~ '^(pg_haops|haops_backup$)')
 				OR EXISTS (SELECT FROM pg_catalog.pg_stat_activity a WHERE a.backend_type = 'walsender'
 					AND a.datid IS NULL AND a.usename !~ '^haops_')
-				OR v.fed_other_at > pg_catalog.clock_timestamp() - greatest(v.needed, interval '1 hour')
+				OR v.fed_other_at > pg_catalog.clock_timestamp() - greatest(v.needed, haops_internal.sample_lifetime())
 				THEN 'index.other_standby' END,
 			CASE WHEN v.partial THEN 'index.partial' END], NULL), '{}') AS warnings,
 		CASE v.verdict WHEN 'unused' THEN haops_internal.briefly(pg_catalog.format('DROP INDEX %s%I.%I',

@@ -205,7 +205,7 @@ post(HaJobTarget *target)
 	ha_job_queue_post(&queue, target, request);
 }
 
-bool
+void
 ha_duties_poll(void)
 {
 	const HaDatabase *home;
@@ -223,12 +223,11 @@ ha_duties_poll(void)
 		publish_runs();
 	}
 	if (!queue.of_primary)
-		return false;
+		return;
 	home = ha_job_database(ha_guc_database);
 	for (int i = 0; i < list_length(queue.targets); i++)
 		update_schedule(list_nth(queue.targets, i), home != NULL ? home->installs + home->state : 0);
 	target = ha_job_queue_next(&queue);
 	if (target != NULL)
 		post(target);
-	return queue.running != NULL;
 }

@@ -1,8 +1,8 @@
 /*
  * monitor.h: takes the samples that some views need, and records what came of it.
  *
- * The monitor worker has no database. It knows which duty is due in which database (duties.c), and has it done by a job
- * (duty_job.c), like any other client of jobs/server/jobs.h. Duties need a server that may acknowledge commits. The
+ * The monitor worker needs no database. It knows which duty is due in which database (duties.c), and has it done by a
+ * job (duty_job.c), like any other client of jobs/server/jobs.h. Duties need a server that may acknowledge commits. The
  * lease never waits for them.
  */
 #ifndef HA_INSPECT_SERVER_MONITOR_MONITOR_H
@@ -12,6 +12,7 @@
 
 #include "datatype/timestamp.h"
 #include "jobs/server/jobs.h"
+#include "runtime/server/turns.h"
 
 /*
  * Duty, name, the domain of SQL whose haops.<domain>_take() it runs, whether the other members are asked then (see
@@ -68,8 +69,11 @@ typedef struct HaDutyRuns
 
 extern const char *const ha_duty_name[HA_DUTY_COUNT];
 
-/* Of the monitor, each turn: records the result of the last job, and posts the next. True while one is posted. */
-extern bool ha_duties_poll(void);
+/* The calling process is woken for the monitor from now on. */
+extern HaTurns ha_monitor_turns(void);
+
+/* Of the monitor, each turn: records the result of the last job, and posts the next. */
+extern void ha_duties_poll(void);
 
 /*
  * The request says whether pg_haops.database keeps the index usage, and whether it has had a sample yet. Then it has a

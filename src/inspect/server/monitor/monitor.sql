@@ -55,6 +55,43 @@ AS 'MODULE_PATHNAME', 'ha_api_needs_samples';
 COMMENT ON FUNCTION haops_internal.needs_samples(boolean) IS
 'true; without the library preloaded it warns, or fails, and says what is missing';
 
+CREATE FUNCTION haops_internal.crashed_tasks(OUT database oid, OUT task text) RETURNS SETOF record
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED ROWS 1
+AS 'MODULE_PATHNAME', 'ha_api_crashed_tasks';
+COMMENT ON FUNCTION haops_internal.crashed_tasks() IS
+'monitoring tasks that are stopped because they crashed a server; database is 0 for a whole worker';
+
+CREATE FUNCTION haops.retry_monitoring() RETURNS void
+LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE
+AS 'MODULE_PATHNAME', 'ha_api_retry_monitoring';
+COMMENT ON FUNCTION haops.retry_monitoring() IS
+'lets all monitoring tasks that crashed a server run again, on every member; the alert monitoring_crashed names them';
+GRANT EXECUTE ON FUNCTION haops.retry_monitoring() TO haops_operator;
+
+-- With archive_timeout, each write on an idle server costs archived segments. There, a sample that finds nothing new
+-- is stored only shortly before the last one expires.
+CREATE FUNCTION haops_internal.sample_lifetime() RETURNS interval
+LANGUAGE sql STABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$ SELECT CASE current_setting('archive_timeout') WHEN '0' THEN interval '1 hour' ELSE interval '1 day' END $$;
+COMMENT ON FUNCTION haops_internal.sample_lifetime() IS 'how long a stored sample of indexes or settings is trusted';
+
+CREATE FUNCTION haops_internal.write_costs_segment() RETURNS boolean
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_write_costs_segment';
+COMMENT ON FUNCTION haops_internal.write_costs_segment() IS
+'whether archive_timeout would switch the WAL segment only because of a write now';
+
+CREATE FUNCTION haops_internal.sample_can_wait(taken_at timestamptz) RETURNS boolean
+LANGUAGE sql VOLATILE PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT (taken_at > clock_timestamp() - haops_internal.sample_lifetime() + interval '1 hour') IS TRUE
+		AND haops_internal.write_costs_segment()
+$$;
+COMMENT ON FUNCTION haops_internal.sample_can_wait(timestamptz) IS
+'whether a sample that equals the one stored at that time need not be stored';
+
 -- Outside a cluster, or if the library is not preloaded, this server is the only member.
 CREATE FUNCTION haops_internal.data_members(OUT member text, OUT this_server boolean) RETURNS SETOF record
 LANGUAGE plpgsql STABLE STRICT PARALLEL RESTRICTED ROWS 3
@@ -78,4 +115,5 @@ COMMENT ON FUNCTION haops_internal.data_members() IS
 GRANT SELECT ON haops.monitor, haops.databases TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.monitor_runs(), haops_internal.data_members(),
 	haops_internal.monitor_databases(), haops_internal.recent_errors(oid),
-	haops_internal.needs_samples(boolean) TO pg_monitor, haops_operator;
+	haops_internal.crashed_tasks(), haops_internal.sample_lifetime(), haops_internal.needs_samples(boolean)
+	TO pg_monitor, haops_operator;

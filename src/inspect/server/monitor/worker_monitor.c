@@ -8,15 +8,12 @@
 #include "cluster/server/shmem.h"
 #include "inspect/server/history/recorder.h"
 #include "jobs/server/scheduler.h"
-#include "postmaster/interrupt.h"
 #include "replication/server/archive.h"
 #include "replication/server/lagring.h"
 #include "runtime/server/guc_monitor.h"
-#include "runtime/server/workers.h"
+#include "runtime/server/monitor_ask.h"
 #include "settings/server/copy_watch.h"
 #include "settings/server/logins.h"
-#include "storage/ipc.h"
-#include "utils/guc.h"
 
 #define TURN_MS 1000
 
@@ -36,48 +33,49 @@ database_with_history(void)
 	return name;
 }
 
-void
-ha_worker_monitor_main(Datum arg)
+/* These can wait for other members, so they do not run while a job may have to give way. */
+static void
+look_after_server(void)
 {
-	MemoryContext turn;
+	const char *database = database_with_history();
 
-	pqsignal(SIGHUP, SignalHandlerForConfigReload);
-	pqsignal(SIGTERM, SignalHandlerForShutdownRequest);
-	BackgroundWorkerUnblockSignals();
-	ha_workers_connect(NULL);
-	SetConfigOption("default_transaction_isolation", "read committed", PGC_USERSET, PGC_S_SESSION);
-	ha_shmem_attach(&ha_shmem->monitor_proc);
-	turn = AllocSetContextCreate(TopMemoryContext, "pg_haops turn", ALLOCSET_SMALL_SIZES);
-	while (!ShutdownRequestPending)
+	ha_logins_look();
+	ha_copy_watch();
+	ha_archive_look();
+	/* A session in any other database would be in the way when that one is dropped. */
+	ha_monitor_keep_sessions(!RecoveryInProgress() && database != NULL && strcmp(database, ha_guc_database) == 0);
+	ha_recorder_maintain(database);
+}
+
+static int
+turn(void)
+{
+	ha_lagring_take();
+	if (!ha_scheduler_poll())
+		return HA_SCHEDULER_POLL_MS;
+	look_after_server();
+	if (ha_scheduler_may_run())
 	{
-		bool posted = false;
-
-		CHECK_FOR_INTERRUPTS();
-		if (ConfigReloadPending)
-		{
-			ConfigReloadPending = false;
-			ProcessConfigFile(PGC_SIGHUP);
-		}
-		MemoryContextSwitchTo(turn);
-		MemoryContextReset(turn);
-		ha_lagring_take();
-		ha_logins_look();
-		ha_copy_watch();
-		ha_archive_look();
-		ha_recorder_maintain(database_with_history());
-		if (ha_scheduler_may_run())
-		{
-			posted = ha_duties_poll();
-			pg_atomic_write_u32(&ha_cluster_shmem->outdated_databases, ha_scheduler_turn());
-		}
-		else if (!ha_guc_monitor)
-		{
-			ha_scheduler_rest();
-			pg_atomic_write_u32(&ha_cluster_shmem->outdated_databases, 0);
-		}
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, posted ? 0 : TURN_MS,
-						 PG_WAIT_EXTENSION);
-		ResetLatch(MyLatch);
+		ha_duties_poll();
+		pg_atomic_write_u32(&ha_cluster_shmem->outdated_databases, ha_scheduler_turn());
 	}
-	proc_exit(1); /* 0 would mean: never start again */
+	else if (!ha_guc_monitor)
+	{
+		ha_scheduler_rest();
+		pg_atomic_write_u32(&ha_cluster_shmem->outdated_databases, 0);
+	}
+	return ha_scheduler_has_job() ? HA_SCHEDULER_POLL_MS : TURN_MS;
+}
+
+static void
+close_sessions(void)
+{
+	ha_monitor_keep_sessions(false);
+}
+
+HaTurns
+ha_monitor_turns(void)
+{
+	ha_shmem_attach(&ha_shmem->monitor_proc);
+	return (HaTurns){.name = "monitor", .trouble = HA_EV_NO_SAMPLE, .turn = turn, .failed = close_sessions};
 }

@@ -31,6 +31,12 @@ extern const char ha_install_script[];
 static List *functions;
 
 bool
+ha_script_has_query(const char *query)
+{
+	return strstr(ha_install_script, psprintf("\t$$%s$$,", query)) != NULL;
+}
+
+bool
 ha_script_has_schema(const char *schema)
 {
 	return schema != NULL &&

@@ -54,4 +54,7 @@ extern HaScriptFunction *ha_script_function_by_number(int number);
 /* Raises an error unless the script grants EXECUTE on the function to the current user. */
 extern void ha_script_check_grant(HaScriptFunction *function);
 
+/* True if a default rule has exactly this query. */
+extern bool ha_script_has_query(const char *query);
+
 #endif
