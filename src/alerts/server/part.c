@@ -12,6 +12,7 @@
 #include "alerts/server/rule.h"
 #include "fence/server/gate.h"
 #include "fence/server/shmem.h"
+#include "runtime/server/crashed_tasks.h"
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/monitor_query.h"
 #include "runtime/server/shmem.h"
@@ -99,11 +100,18 @@ ha_alert_rules(void)
 	static MemoryContext context = NULL;
 	static char loaded[33];
 	static uint64 writers;
+	static bool has_crashes;
+	bool had_crashes = has_crashes;
 	const char *versions;
 	MemoryContext caller = CurrentMemoryContext;
 	HaUs now_us = ha_clock_now().boot_us;
 
-	if (loaded_us != 0 && now_us - loaded_us <= (writers == ha_finished_writers ? QUIET_LOAD_US : LOAD_US))
+	/* Whoever corrects a rule that has crashed may retry at once, and the old query must not run again then. */
+	has_crashes = ha_tasks_have_crashed();
+	if (loaded_us != 0 &&
+		now_us - loaded_us <= (writers == ha_finished_writers ? QUIET_LOAD_US :
+								   had_crashes				  ? 0 :
+																LOAD_US))
 		return rules;
 	writers = ha_finished_writers;
 	versions = ha_monitor_read(versions_query, 0, NULL, QUERY_LIMIT_MS);

@@ -166,6 +166,18 @@ ha_task_refusal(Oid database, const char *kind, const char *name)
 		NULL;
 }
 
+bool
+ha_tasks_have_crashed(void)
+{
+	DIR *all = opendir(directory);
+	int64 made_us;
+	bool any = next_record(all, &made_us) != NULL;
+
+	if (any)
+		(void) closedir(all);
+	return any;
+}
+
 /* ---- In a monitoring process ---- */
 
 static void

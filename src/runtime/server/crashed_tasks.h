@@ -23,6 +23,8 @@ extern void ha_crashed_tasks_start(void);
 /* The result says why the task must not run in this database; NULL if it may. The text is static. */
 extern const char *ha_task_refusal(Oid database, const char *kind, const char *name);
 
+extern bool ha_tasks_have_crashed(void);
+
 /* From now on a fault of this process is blamed on this task, unless ha_task_begin() has named another one. */
 extern void ha_task_of_process(Oid database, const char *kind, const char *name);
 

@@ -26,7 +26,7 @@ sub counted
 {
 	my ($statements) = @_;
 	my $from = sample();
-	my $sampler = $dba->do("SELECT pid FROM pg_stat_activity WHERE backend_type = 'pg_haops sampler'");
+	my $sampler = $dba->do("SELECT pid FROM pg_stat_activity WHERE backend_type = 'pg_haops monitor'");
 
 	$server->until_true(sub {
 			kill 'STOP', $sampler;

@@ -7,7 +7,7 @@ use HaFaultyNeighbour;
 use Test::More;
 
 HaOps::shorten(HISTORY_FLUSH => 1000);
-my $story = HaAlerts->new(alone => 1, channels => { ops => 'feishu' }, options => HaFaultyNeighbour::build()
+my $story = HaAlerts->new(alone => 1, channels => { feishu => 'feishu' }, options => HaFaultyNeighbour::build()
 	  . "shared_preload_libraries = 'faulty_neighbour, pg_stat_statements, pg_haops'\nfsync = off\n"
 	  . "pg_haops.statements_interval = 1s\npg_haops.web_address = '127.0.0.1:@{[ HaOps::free_port() ]}'\n");
 my $server = $story->cluster;
@@ -46,7 +46,7 @@ sub other_rules_work
 	my ($thing) = @_;
 
 	$story->wrong('healthy', $thing => 95);
-	return ok($story->until_taken('ops', qr/$thing is at 95/), 'another rule still alerts');
+	return ok($story->until_taken('feishu', qr/$thing is at 95/), 'another rule still alerts');
 }
 
 $story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '0'
@@ -72,7 +72,7 @@ subtest 'a rule' => sub {
 	$story->rule('planted', query => 'SELECT 1 AS value /* planted in a rule */');
 	crash_on('planted in a rule');
 	until_stopped('rule planted in postgres');
-	like(($story->until_taken('ops', qr/rule planted/))[0]{text}, qr/retry_monitoring/, 'the card says how to retry');
+	like(($story->until_taken('feishu', qr/rule planted/))[0]{text}, qr/retry_monitoring/, 'the card says how to retry');
 	other_rules_work('first');
 	is(restarts(), ++$crashes, 'one restart');
 	is($story->sql("SELECT string_agg(rule, ' ' ORDER BY rule) FROM haops.alerts"), 'healthy monitoring_crashed',
@@ -95,23 +95,28 @@ subtest 'a rule' => sub {
 
 subtest 'a plan job' => sub {
 	my %shop = (dbname => 'shop');
+	my $planted = 'SELECT count(*) FROM planted_table WHERE n = 5';
+
 	$server->session('n1', %shop)->do('CREATE TABLE planted_table AS SELECT generate_series(1, 100000) AS n');
 	crash_on('planted_table');
 	$server->until_true(sub {
-		my $used = eval { $server->session('n1', %shop)->do('SELECT count(*) FROM planted_table WHERE n = 5') };
+		$server->run(qw(psql -X -d shop -h), $server->dir, '-p', $server->node('n1')->{port}, '-c', $planted);
 		return restarts() > $crashes }, 'the statement is planned');
 	until_stopped('job plans in shop');
+	$story->sql('CREATE TABLE at_home AS SELECT generate_series(1, 100000) AS n');
 	$server->until_true(sub {
-		$server->session('n1', %shop)->do('SELECT count(*) FROM planted_table WHERE n = 5');
-		$story->sql('SELECT count(*) FROM generate_series(1, 200000) AS at_home');
-		return $story->sql("SELECT count(*) FROM haops.plan_history() WHERE query ~ 'at_home'") }, 'a plan at home');
+		$server->session('n1', %shop)->do($planted);
+		$story->sql('SELECT count(*) FROM at_home WHERE n = 5');
+		return $story->sql("SELECT count(*) FROM haops.plan_history() WHERE plan ~ 'at_home'") }, 'a plan at home');
 	$story->rule('in_shop', query => 'SELECT 99 AS value, current_database() AS thing', databases => '{shop}');
-	ok($story->until_taken('ops', qr/shop is at 99/), 'rules still run in that database');
+	ok($story->until_taken('feishu', qr/shop is at 99/), 'rules still run in that database');
 	is(restarts(), ++$crashes, 'one restart');
 };
 
 subtest 'the sampler' => sub {
 	crash_on('pg_stat_archiver');
+	$server->sql_or_error('n1', "SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+		WHERE backend_type = 'pg_haops monitor'");    # The next process has to plan its samples.
 	$server->until_true(sub { restarts() > $crashes }, 'the sample is taken');
 	$server->until_true(sub { $server->sql_or_error('n1', "SELECT count(*) FROM haops.alerts
 		WHERE rule = 'monitoring_crashed' AND labels ->> 'task' ~ '^sample '") }, 'an alert names the sample');
