@@ -1,5 +1,5 @@
 /*
- * register.h: the list of the background workers that always run.
+ * register.h: registers the background workers that always run, and says which of them share a process.
  */
 #ifndef HA_EXTENSION_SERVER_REGISTER_H
 #define HA_EXTENSION_SERVER_REGISTER_H

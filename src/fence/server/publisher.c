@@ -173,7 +173,7 @@ void
 ha_publisher_confirm_under_lease(void (*admit)(void))
 {
 	/* The postmaster has loaded the library (receiver.h). */
-	if (WalReceiverFunctions == &functions)
+	if (send_at_once != NULL)
 		return;
 	functions = *WalReceiverFunctions;
 	send_at_once = functions.walrcv_send;

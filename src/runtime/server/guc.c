@@ -153,9 +153,10 @@ define_times(void)
 	DefineCustomIntVariable("pg_haops.heartbeat_interval", "Time between two heartbeats of the leader.", NULL,
 							&ha_guc_heartbeat_interval_ms, HA_GUC_HEARTBEAT_INTERVAL_MS, 20,
 							HA_ELECTION_TIMEOUT_MS_MAX / 3, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
-	DefineCustomIntVariable("pg_haops.fence_wait", "How long a commit waits for the lease before it is refused.",
-							"Zero refuses at once.", &ha_guc_fence_wait_ms, 1000, 0, 60000, PGC_SIGHUP, GUC_UNIT_MS,
-							NULL, NULL, NULL);
+	DefineCustomIntVariable(
+		"pg_haops.fence_wait", "How long a commit waits for the lease before it is refused.",
+		"Zero refuses at once. Background workers of other extensions and of subscriptions wait without a limit.",
+		&ha_guc_fence_wait_ms, 1000, 0, 60000, PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_haops.max_failover_loss",
 							"A standby that lacks commits older than this is not elected automatically.",
 							"The leader's value applies. -1 allows any loss.", &ha_guc_max_failover_loss_ms, 5000, -1,

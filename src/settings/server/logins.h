@@ -42,7 +42,7 @@ extern void ha_logins_note(Port *port);
 /* Of the postmaster: the last finding stands after a restart, until the next look. */
 extern void ha_logins_restore(void);
 
-/* Of the monitor worker, every turn. A standby asks every 15 s and after a reload; tells ha_settings_shmem->locks_out.
+/* Of the monitor worker, every turn. A standby asks each minute and after a reload; tells its locks_out in shmem.h.
  */
 extern void ha_logins_look(void);
 

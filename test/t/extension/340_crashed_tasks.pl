@@ -72,7 +72,8 @@ subtest 'a rule' => sub {
 	$story->rule('planted', query => 'SELECT 1 AS value /* planted in a rule */');
 	crash_on('planted in a rule');
 	until_stopped('rule planted in postgres');
-	like(($story->until_taken('feishu', qr/rule planted/))[0]{text}, qr/retry_monitoring/, 'the card says how to retry');
+	like(($story->until_taken('feishu', qr/rule planted/))[0]{text}, qr/retry_monitoring/,
+		'the card says how to retry');
 	other_rules_work('first');
 	is(restarts(), ++$crashes, 'one restart');
 	is($story->sql("SELECT string_agg(rule, ' ' ORDER BY rule) FROM haops.alerts"), 'healthy monitoring_crashed',
@@ -130,7 +131,8 @@ subtest 'a process that the kernel kills' => sub {
 
 	$story->rule('greedy', query => 'SELECT 1 AS value FROM pg_sleep(1.9)');
 	kill 'KILL', $server->until_true(sub { $dba->do($sleeper) }, 'the rule runs');
-	ok(until_sql("SELECT count(*) FROM haops_internal.crashed_tasks() WHERE task = 'rule greedy'", 1), 'has its task stopped');
+	ok(until_sql("SELECT count(*) FROM haops_internal.crashed_tasks() WHERE task = 'rule greedy'", 1),
+		'has its task stopped');
 	crash_on('');
 	$story->sql('SELECT haops.retry_monitoring()');
 
@@ -138,7 +140,7 @@ subtest 'a process that the kernel kills' => sub {
 	$server->until_true(sub { $dba->do($sleeper) }, 'the rule runs again');
 	kill 'KILL', $dba->pid;
 	$server->until_true(sub { restarts() == $crashes + 2 }, 'the server restarts');
-	ok(until_sql('SELECT count(*) FROM haops_internal.crashed_tasks()', 0), 'the crash of a client is blamed on no task');
+	ok(until_sql('SELECT count(*) FROM haops_internal.crashed_tasks()', 0), 'a client\'s crash stops no task');
 };
 
 undef $story;

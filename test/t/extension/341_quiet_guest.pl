@@ -60,7 +60,8 @@ subtest 'WAL' => sub {
 		'the drift is seen'), 'a change is stored all the same');
 	my $before = $dba->do($taken);
 	$dba->do("UPDATE haops_internal.member_settings SET taken_at = now() - interval '23.5 h'");
-	ok($cluster->until_true(sub { $dba->do("SELECT ($taken) > '$before'") eq 't' }, 'it is renewed'), 'so is an old one');
+	ok($cluster->until_true(sub { $dba->do("SELECT ($taken) > '$before'") eq 't' }, 'it is renewed'),
+		'so is an old one');
 };
 
 subtest 'logins' => sub {
