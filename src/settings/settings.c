@@ -215,21 +215,24 @@ add_include(const HaLocal *local, char *block)
 
 /* A line of the block has our workers already, and one of ALTER SYSTEM would override a new line. */
 static bool
-add_workers(const HaLocal *local, char *block, HaFault *fault)
+add_workers(const HaLocal *local, const HaSettingsWishes *wishes, char *block, HaFault *fault)
 {
 	static const char name[] = "max_worker_processes";
 	const HaSpan span = {name, (int) strlen(name)};
 	char *altered = ha_settings_read(local->data, "postgresql.auto.conf");
-	bool adds = ha_conf_find(block, span).length == 0 && (altered == NULL || ha_conf_find(altered, span).length == 0);
-	long value;
+	bool is_settled = ha_conf_find(block, span).length > 0 ||
+		(altered != NULL && ha_conf_find(altered, span).length > 0);
+	long least = is_settled ? 0 : wishes->leaders_workers;
 
 	free(altered);
-	if (!ha_pgdata_setting_number(local->programs, local->config, name, &value, fault))
-		return false;
-	if (!adds && value >= HA_SETTINGS_WORKERS_MIN)
-		return true;
-	value += adds ? HA_SETTINGS_WORKERS_ADDED : 0;
-	return put(block, name, ha_path("%ld", value > HA_SETTINGS_WORKERS_MIN ? value : HA_SETTINGS_WORKERS_MIN).text);
+	if (!is_settled && least == 0)
+	{
+		if (!ha_pgdata_setting_number(local->programs, local->config, name, &least, fault))
+			return false;
+		least += HA_SETTINGS_WORKERS_ADDED;
+	}
+	return add_at_least(local, name, least > HA_SETTINGS_WORKERS_MIN ? least : HA_SETTINGS_WORKERS_MIN, "", block,
+						fault);
 }
 
 static bool
@@ -240,7 +243,8 @@ add_needs(const HaLocal *local, const HaControl *control, const HaSettingsWishes
 		add_if(local, "hot_standby", "off", "on", block, fault) &&
 		add_at_least(local, "max_wal_senders", HA_SETTINGS_SENDERS_MIN, "", block, fault) &&
 		add_at_least(local, "max_replication_slots", HA_SETTINGS_SENDERS_MIN, "", block, fault) &&
-		add_workers(local, block, fault) && add_at_least(local, "wal_keep_size", KEEP_MB_MIN, "MB", block, fault) &&
+		add_workers(local, wishes, block, fault) &&
+		add_at_least(local, "wal_keep_size", KEEP_MB_MIN, "MB", block, fault) &&
 		add_if(local, "max_slot_wal_keep_size", "-1", SLOT_KEEP, block, fault) &&
 		(control->checksums || add_if(local, "wal_log_hints", "off", "on", block, fault)) &&
 		add_listen(local, wishes->sql_host, block, fault);

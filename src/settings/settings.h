@@ -24,6 +24,7 @@ typedef struct HaSettingsWishes
 	bool no_tls;		 /* as the key says: ha_login_uses_tls() */
 	int setting_count;
 	const char *setting[HA_SETTINGS_GIVEN_MAX]; /* "name=value", checked */
+	long leaders_workers;	 /* A joining member gets this max_worker_processes at least. It is 0 for create. */
 	bool moves_command_line; /* ha_settings_gather() puts the settings of the server's command line into its file. */
 } HaSettingsWishes;
 
@@ -162,7 +163,8 @@ extern bool ha_settings_valid(const char *setting, HaFault *fault);
 
 /* Does a server archive, and may it subscribe? */
 #define HA_SETTINGS_DOES_SQL \
-	"SELECT current_setting('archive_mode') <> 'off', current_setting('max_logical_replication_workers') <> '0'"
+	"SELECT current_setting('archive_mode') <> 'off', current_setting('max_logical_replication_workers') <> '0'," \
+	" current_setting('max_worker_processes')"
 
 /* Turns its subscriptions off; and its archiving, if it has any. */
 extern bool ha_settings_silence(const HaLocal *local, bool *archived, HaFault *fault);

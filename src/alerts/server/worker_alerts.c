@@ -215,6 +215,7 @@ change_part(HaAlertPart to)
 		ha_alert_reclaim();
 	else
 		pg_atomic_write_u64(&ha_notify_shmem->alerts_round_us, 0);
+	ha_monitor_keep_sessions(to == HA_ALERT_LEAD); /* The leader's own connections are for its clients. */
 	part = to;
 }
 
@@ -274,6 +275,5 @@ ha_worker_alerts_main(Datum arg)
 	const HaTurns turns = ha_alerts_turns();
 
 	ha_event_spool_keep_at_exit();
-	ha_monitor_keep_sessions(true);
 	ha_turns_run(&turns, 1);
 }

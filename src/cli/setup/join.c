@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <glob.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cli/reach.h"
@@ -306,6 +307,7 @@ note_leaders_duties(HaJoin *join, const HaClone *clone, HaFault *fault)
 
 	join->leader_archives = ha_pgconn_is_true(result, 0, 0);
 	join->leader_subscribes = ha_pgconn_is_true(result, 0, 1);
+	join->wishes.leaders_workers = strtol(ha_pgconn_text(result, 0, 2), NULL, 10);
 	PQclear(result);
 	return ok;
 }
@@ -404,12 +406,13 @@ look(HaJoin *join, HaFault *fault)
 		return false;
 	if (join->cluster[0] != '\0')
 		join->wishes.cluster = join->cluster;
-	if (!ha_bring_read(clone.key, clone.leader, false, &join->shown, fault))
+	if (!ha_bring_read(clone.key, clone.leader, false, &join->shown, fault) ||
+		!note_leaders_duties(join, &clone, fault))
 		return false;
 	if (join->given->network == NULL && join->shown.network[0] != '\0')
 		join->wishes.network = join->shown.network;
 	if (join->given->adopt)
-		return note_leaders_duties(join, &clone, fault) && prepare_adoption(join, fault);
+		return prepare_adoption(join, fault);
 	join->vacated.is_of_lost_cluster = join->given->replace && holds_lost_member(join);
 	if (!ha_bring_check(&join->places, fault) ||
 		(join->given->replace &&
