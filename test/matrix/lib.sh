@@ -56,7 +56,8 @@ find_proxy()
 	fi
 }
 
-# Unpacks Debian 12's source of PostgreSQL 15 into a new folder, without changing apt's own sources.
+# Unpacks Debian 12's source of PostgreSQL 15 into a new folder, without changing apt's own sources. A second argument
+# names an installed package instead, whose exact source then comes from this machine's archives.
 fetch_postgres()
 (
 	apt=(timeout 5m apt-get -qq -o "Dir::Etc::SourceList=$1/sources.list" -o Dir::Etc::SourceParts=-
@@ -64,9 +65,16 @@ fetch_postgres()
 	rm -rf "$1"
 	mkdir -p "$1/lists/partial"
 	cd "$1"
-	echo "deb-src ${PG_HAOPS_MIRROR:-$(configured_mirror)} bookworm main" >sources.list
+	if [ $# -eq 1 ]; then
+		package=postgresql-15
+		echo "deb-src ${PG_HAOPS_MIRROR:-$(configured_mirror)} bookworm main" >sources.list
+	else
+		package=$(dpkg-query -W -f '${source:Package}=${source:Version}' "$2")
+		apt-get indextargets --format 'deb-src $(REPO_URI) $(RELEASE) main' 'Created-By: Packages' |
+			sort -u >sources.list
+	fi
 	"${apt[@]}" update
-	"${apt[@]}" source --download-only postgresql-15
+	"${apt[@]}" source --download-only "$package"
 	tar -x --strip-components=1 --no-same-owner -f postgresql-*.orig.tar.bz2
 )
 
