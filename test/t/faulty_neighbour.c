@@ -58,6 +58,7 @@ neighbour_main(Datum arg)
 	static Port empty;
 
 	pqsignal(SIGTERM, on_terminate);
+	pqsignal(SIGINT, SIG_IGN); /* as pg_cron's launcher does */
 	BackgroundWorkerUnblockSignals();
 	BackgroundWorkerInitializeConnection("postgres", NULL, 0);
 	MyProcPort = &empty;

@@ -150,7 +150,7 @@ evaluate(const HaRule *rule, Kept *entry)
 	HaOutcome outcome = {.why = ha_runs_stuck(rule->name)};
 
 	if (outcome.why == NULL)
-		outcome.why = unconstify(char *, ha_task_begin(MyDatabaseId, "rule", rule->name));
+		outcome.why = unconstify(char *, ha_task_enter(MyDatabaseId, "rule", rule->name));
 	if (outcome.why == NULL)
 	{
 		ha_runs_begin(rule->name);
@@ -164,7 +164,7 @@ evaluate(const HaRule *rule, Kept *entry)
 		ha_monitor_commit_if_old();
 		LockReleaseAll(USER_LOCKMETHOD, true); /* advisory locks, which outlive a transaction */
 		ha_runs_end();
-		ha_task_end();
+		ha_task_leave();
 	}
 	keep(entry, &outcome);
 	if (rule->every_us > KEEP_PLAN_US)

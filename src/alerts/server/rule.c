@@ -190,7 +190,7 @@ rule_of(HeapTuple tuple, TupleDesc form)
 	rule->keeps_plan = DatumGetBool(SPI_getbinval(tuple, form, KEEPS_PLAN, &is_null));
 	rule->databases = ha_words_of(tuple, form, DATABASES);
 	rule->has_default_query = DatumGetBool(SPI_getbinval(tuple, form, IS_DEFAULT, &is_null)) &&
-		(rule->changed_us == 0 || ha_script_has_query(rule->query));
+		ha_script_has_query(rule->query);
 	return rule;
 }
 

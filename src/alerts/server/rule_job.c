@@ -156,7 +156,7 @@ ha_rule_job(StringInfo request, StringInfo reply)
 		outcome.why = get_rule(request, &rule);
 		pgstat_report_activity(STATE_RUNNING, rule.query);
 		if (outcome.why == NULL)
-			outcome.why = unconstify(char *, ha_task_begin(MyDatabaseId, "rule", rule.name));
+			outcome.why = unconstify(char *, ha_task_enter(MyDatabaseId, "rule", rule.name));
 		if (outcome.why == NULL)
 			outcome.why = expand(&rule);
 		if (outcome.why == NULL)
@@ -164,7 +164,7 @@ ha_rule_job(StringInfo request, StringInfo reply)
 		add_result(json, &rule, &outcome);
 		PopActiveSnapshot();
 		CommitTransactionCommand();
-		ha_task_end();
+		ha_task_leave();
 	}
 	appendStringInfoString(json, "]}");
 	StartTransactionCommand();

@@ -385,6 +385,7 @@ ha_worker_maintenance_main(Datum arg)
 						 PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);
 	}
+	ha_sessions_end_waits();
 	ha_shmem_log_drain();
 	ha_extent_raise_watermark();
 	if ((status = status_for_slots()) != NULL)

@@ -144,8 +144,7 @@ mask_cancel(int how)
 
 /*
  * Synchronous mode: the wait for standbys can't be cancelled (R34, E6, E14), nor avoided by synchronous_commit (R35).
- * A cancel that came before is honoured now, while the transaction can still be aborted. Another extension's worker can
- * be cancelled, because a stop has no other way to end its wait; the fence then waits for the standbys instead.
+ * A cancel that came before is honoured now, while the transaction can still be aborted.
  */
 static void
 harden(const HaGate *gate)
@@ -159,7 +158,7 @@ harden(const HaGate *gate)
 	}
 	if (ha_gate_waits(gate))
 	{
-		current.cancel_blocked = !ha_process_is_foreign_worker() && !mask_cancel(SIG_BLOCK);
+		current.cancel_blocked = !mask_cancel(SIG_BLOCK);
 		if (!current.irrevocable)
 			CHECK_FOR_INTERRUPTS();
 	}

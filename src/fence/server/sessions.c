@@ -21,6 +21,7 @@
 #include "tcop/tcopprot.h"
 
 /* In an entry beside the pid: the client knows that the session can't write. */
+#define END_WAITS_MS 5000 /* for a commit that is still flushing its record */
 #define TOLD 0x80000000u
 /* The same: only a switchover ends it. */
 #define SPARED 0x40000000u
@@ -264,18 +265,46 @@ void
 ha_sessions_release_workers(void)
 {
 	pg_atomic_write_u32(&ha_fence_shmem->stopping, 1);
-	for (int i = 0; i < MaxBackends; i++)
-	{
-		volatile PGPROC *proc = &ProcGlobal->allProcs[i];
-		pid_t pid = proc->pid;
-
-		if (pid != 0 && pg_atomic_read_u64(&ha_fence_shmem->in_flight[i].word) != 0 &&
-			pg_atomic_read_u32(&ha_fence_shmem->in_flight[i].session) == 0)
-			(void) kill(pid, SIGINT);
-	}
 }
 
 /* ---- Of the maintenance worker ---- */
+
+/* As SyncRepWakeQueue() does it (15 to 19). The fence then finds the lease closed, and acknowledges nothing. */
+static void
+end_wait_for_standbys(PGPROC *proc)
+{
+	LWLockAcquire(SyncRepLock, LW_EXCLUSIVE);
+	if (proc->syncRepState == SYNC_REP_WAITING)
+	{
+		ha_leave_sync_queue(proc);
+		pg_write_barrier();
+		proc->syncRepState = SYNC_REP_WAIT_COMPLETE;
+		SetLatch(&proc->procLatch);
+	}
+	LWLockRelease(SyncRepLock);
+}
+
+void
+ha_sessions_end_waits(void)
+{
+	bool commits = true;
+
+	for (int waited_ms = 0; commits && waited_ms < END_WAITS_MS; waited_ms++)
+	{
+		commits = false;
+		for (int i = 0; i < MaxBackends; i++)
+		{
+			if (ProcGlobal->allProcs[i].pid == 0 || pg_atomic_read_u64(&ha_fence_shmem->in_flight[i].word) == 0 ||
+				pg_atomic_read_u32(&ha_fence_shmem->in_flight[i].session) != 0)
+				continue;
+			commits = true;
+			if (pg_atomic_read_u32(&ha_fence_shmem->stopping) != 0)
+				end_wait_for_standbys(&ProcGlobal->allProcs[i]);
+		}
+		if (commits)
+			pg_usleep(1000);
+	}
+}
 
 /* Of the sessions that were told to be read-only, those that read at this moment, or the others; how many. */
 static int

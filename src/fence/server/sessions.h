@@ -57,10 +57,16 @@ extern void ha_sessions_install(void);
 extern bool ha_sessions_end_all(void);
 
 /*
- * Of the ha worker when it ends, after the lease is closed: other extensions' workers stop waiting, for the lease and
- * for standbys, so that they do not delay the stop. The next ha worker takes this back.
+ * Of the ha worker when it ends, after the lease is closed: other extensions' workers stop waiting for the lease, so
+ * that they do not delay the stop. The next ha worker takes this back.
  */
 extern void ha_sessions_release_workers(void);
+
+/*
+ * The maintenance worker calls this when it ends, so that those workers stop waiting for standbys too. No signal would
+ * do that, because they have handlers of their own.
+ */
+extern void ha_sessions_end_waits(void);
 
 /* Of the ha worker, every turn. */
 extern void ha_sessions_follow(const HaNode *node);

@@ -63,7 +63,7 @@ run_request(HaJob *job, const char *database)
 		if (!ha_job_read(slot, request))
 			elog(ERROR, "could not read the job's temporary file: %m");
 		ha_task_of_process(job->database, "job", ha_job_task(job->client));
-		if (ha_task_begin(job->database, "job", ha_job_task(job->client)) != NULL)
+		if (ha_task_enter(job->database, "job", ha_job_task(job->client)) != NULL)
 			proc_exit(0);
 		if (!renamed)
 			function(request, result);

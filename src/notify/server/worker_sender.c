@@ -22,6 +22,7 @@
 #include "notify/server/sender.h"
 #include "notify/server/standalone.h"
 #include "pooler/server/agent_process.h"
+#include "runtime/server/crashed_tasks.h"
 #include "runtime/server/shmem.h"
 #include "web/server/web.h"
 #include "storage/ipc.h"
@@ -88,6 +89,7 @@ turn(void)
 	int next_ms;
 
 	ha_scheduler_report_lack();
+	ha_tasks_report_unalerted();
 	next_ms = ha_web_serve(now);
 	if (next_ms >= 0)
 		wait_ms = Min(wait_ms, next_ms);

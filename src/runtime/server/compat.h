@@ -352,6 +352,13 @@ ha_archive_by_shell(const char *file, const char *path)
 #define ha_archive_detail(text) ((void) 0)
 #endif
 
+/* Takes a process out of the queue of those that wait for standbys. The caller holds SyncRepLock. */
+#if PG_VERSION_NUM >= 160000
+#define ha_leave_sync_queue(proc) dlist_delete_thoroughly(&(proc)->syncRepLinks)
+#else
+#define ha_leave_sync_queue(proc) SHMQueueDelete(&(proc)->syncRepLinks)
+#endif
+
 /* One of PostgreSQL's settings, and where it keeps the hooks of such. */
 static inline struct config_generic *
 ha_setting(const char *name)

@@ -24,10 +24,12 @@
 
 #define MEMBER_DIRECTORY "crashed_tasks"
 #define STANDALONE_DIRECTORY "pg_stat/pgsql_tmp.pg_haops_crashed_tasks" /* Base backups skip this prefix. */
+#define OWN_RULE "monitoring_crashed"
 #define TASK_SIZE 128
 #define DATABASES_MAX 2
 #define OF_ONE_KIND_MAX 3
 #define TELL_MS 500
+#define REPORT_AGAIN_US (INT64CONST(86400000) * HA_US_PER_MS)
 #define HANDLER_STACK_BYTES ((size_t) 128 * 1024)
 
 PG_FUNCTION_INFO_V1(ha_api_crashed_tasks);
@@ -159,7 +161,7 @@ ha_task_refusal(Oid database, const char *kind, const char *name)
 	{
 		same |= strcmp(record, task.record) == 0;
 		databases += strcmp(strchr(record, ' '), strchr(task.record, ' ')) == 0;
-		of_kind += OidIsValid(database) && strncmp(record, task.record, kind_end) == 0;
+		of_kind += OidIsValid(database) && strncmp(record, task.record, kind_end) == 0 && strcmp(name, OWN_RULE) != 0;
 	}
 	return same || databases >= DATABASES_MAX || of_kind >= OF_ONE_KIND_MAX ?
 		"stopped after a crash of the server; haops.retry_monitoring() tries again" :
@@ -176,6 +178,38 @@ ha_tasks_have_crashed(void)
 	if (any)
 		(void) closedir(all);
 	return any;
+}
+
+/* The alert needs a login, the rules worker, its own rule and the alerts worker. */
+static bool
+silences_alert(const char *task)
+{
+	static const char *const needed[] = {"worker login ", "worker rules ", "worker alerts "};
+	bool silences = strcmp(task, "rule " OWN_RULE) == 0;
+
+	for (size_t i = 0; i < lengthof(needed); i++)
+		silences |= strncmp(task, needed[i], strlen(needed[i])) == 0;
+	return silences;
+}
+
+void
+ha_tasks_report_unalerted(void)
+{
+	static HaUs due_us = 0;
+	DIR *all = RecoveryInProgress() ? NULL : opendir(directory);
+	const char *names = "";
+	bool silenced = false;
+	int64 made_us;
+
+	for (const char *record; (record = next_record(all, &made_us)) != NULL;)
+	{
+		silenced |= silences_alert(strchr(record, ' ') + 1);
+		names = psprintf("%s%s%s", names, names[0] != '\0' ? ", " : "", strchr(record, ' ') + 1);
+	}
+	if (!silenced)
+		due_us = 0;
+	else if (ha_clock_boot_us() >= due_us && ha_shmem_say(HA_EVENT(HA_EV_ALERTS_CRASHED, names)))
+		due_us = ha_clock_boot_us() + REPORT_AGAIN_US;
 }
 
 /* ---- In a monitoring process ---- */
@@ -261,7 +295,7 @@ ha_task_of_worker(const char *name)
 }
 
 const char *
-ha_task_begin(Oid database, const char *kind, const char *name)
+ha_task_enter(Oid database, const char *kind, const char *name)
 {
 	const char *refusal = ha_task_refusal(database, kind, name);
 
@@ -271,7 +305,7 @@ ha_task_begin(Oid database, const char *kind, const char *name)
 }
 
 void
-ha_task_end(void)
+ha_task_leave(void)
 {
 	own.record[0] = '\0';
 	leave(0, 0);
@@ -279,11 +313,14 @@ ha_task_end(void)
 
 /* ---- In the postmaster ---- */
 
-/* All processes have ended. One that still has a task has died without a chance to say so. */
+/*
+ * All processes have ended. One that still has a task has died without a chance to say so. After a crash the postmaster
+ * either starts again or fails; in a stop it may have killed the process itself.
+ */
 static void
 find_killed(int code, Datum arg)
 {
-	for (uint32 i = 0; !proc_exit_inprogress && i < ha_shmem_process_count(); i++)
+	for (uint32 i = 0; (!proc_exit_inprogress || code != 0) && i < ha_shmem_process_count(); i++)
 	{
 		const char *record = running[i].record;
 

@@ -25,7 +25,11 @@ extern const char *ha_task_refusal(Oid database, const char *kind, const char *n
 
 extern bool ha_tasks_have_crashed(void);
 
-/* From now on a fault of this process is blamed on this task, unless ha_task_begin() has named another one. */
+/* The sender, which runs no SQL, calls this. It names the tasks in an event if the alert about them cannot be raised.
+ */
+extern void ha_tasks_report_unalerted(void);
+
+/* From now on a fault of this process is blamed on this task, unless ha_task_enter() has named another one. */
 extern void ha_task_of_process(Oid database, const char *kind, const char *name);
 
 /*
@@ -38,7 +42,7 @@ extern const char *ha_task_of_worker(const char *name);
  * Between these calls a fault is blamed on this task, and so is a SIGKILL, which the kernel sends to a process that
  * takes all memory. If the result is a refusal, the task has not begun.
  */
-extern const char *ha_task_begin(Oid database, const char *kind, const char *name);
-extern void ha_task_end(void);
+extern const char *ha_task_enter(Oid database, const char *kind, const char *name);
+extern void ha_task_leave(void);
 
 #endif

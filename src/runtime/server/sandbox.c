@@ -430,6 +430,13 @@ ha_rights_begin(Oid rule_owner, const char *query)
 }
 
 void
+ha_rights_suspend(bool suspend)
+{
+	depth = !suspend;
+	of_stranger = false;
+}
+
+void
 ha_rights_end(void)
 {
 	analyzing = false;

@@ -24,4 +24,7 @@ extern char *ha_rights_missing(const List *statements, Oid role);
 extern void ha_rights_begin(Oid rule_owner, const char *query); /* NULL: any number of queries */
 extern void ha_rights_end(void);
 
+/* A worker that stays in the sandbox suspends it while another worker has its turn in the same process. */
+extern void ha_rights_suspend(bool suspend);
+
 #endif

@@ -100,7 +100,7 @@ guarded_turn(Worker *worker)
 	{
 		const char *message = ha_monitor_catch_error(of_turn);
 
-		ha_task_end();
+		ha_task_leave();
 		worker->turns->failed();
 		complain(worker, message);
 	}

@@ -506,6 +506,13 @@
 	  .title = {"%o has no free background worker", "%o 没有空闲的后台工作进程"}, \
 	  .advice = {"Parallel queries, subscriptions and other extensions cannot start workers either. Raise " \
 				 "max_worker_processes, on standbys first, and restart.", \
-				 "并行查询、订阅和其他扩展同样无法启动工作进程。请调大 max_worker_processes（先改备库）并重启。"})
+				 "并行查询、订阅和其他扩展同样无法启动工作进程。请调大 max_worker_processes（先改备库）并重启。"}) \
+	X(ALERTS_CRASHED, HA_EVENT_KIND_SERVER, CRITICAL, \
+	  "alerts are incomplete, because these monitoring tasks crashed a server and are stopped: %1", \
+	  "告警不完整，以下监控任务导致服务器崩溃并已停止：%1", \
+	  .title = {"alerting on %o has crashed, and is stopped", "%o 上的告警任务崩溃，已停止"}, \
+	  .advice = {"Failover continues. Look in the server log, remove the cause, and run SELECT " \
+				 "haops.retry_monitoring().", \
+				 "故障切换不受影响。请查看服务器日志，排除原因后执行 SELECT haops.retry_monitoring()。"})
 
 #endif

@@ -92,7 +92,7 @@ take(HaSampleId id)
 	bool warm = sample->plan != NULL || ha_sampling[id].period_s >= 60; /* else it has to fill the caches */
 
 	running = id;
-	if (ha_task_begin(MyDatabaseId, "sample", ha_sampling[id].name) != NULL)
+	if (ha_task_enter(MyDatabaseId, "sample", ha_sampling[id].name) != NULL)
 	{
 		note_failure();
 		return;
@@ -105,7 +105,7 @@ take(HaSampleId id)
 		ha_upkeep_sheet(&sample->sheet);
 	else
 		ha_sheet_query(id, HA_SAMPLING_TOP, &sample->plan, &sample->sheet);
-	ha_task_end();
+	ha_task_leave();
 	running = HA_SAMPLE_COUNT;
 	sample->failures = 0;
 	sample->due_us = began_us + ha_sampling_wait_us(&ha_sampling[id], warm ? ha_job_cpu_us() - used_us : 0);
@@ -129,12 +129,12 @@ record_history(void)
 {
 	int wait_ms;
 
-	if (!may_read() || ha_task_begin(MyDatabaseId, "history", "recording") != NULL)
+	if (!may_read() || ha_task_enter(MyDatabaseId, "history", "recording") != NULL)
 		return TURN_MS;
 	history_fails = true;
 	wait_ms = ha_sampler_history_callback();
 	history_fails = false;
-	ha_task_end();
+	ha_task_leave();
 	return wait_ms;
 }
 
@@ -173,7 +173,7 @@ begin(void)
 		ereport(FATAL, errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of memory"));
 	SetConfigOption("stats_fetch_consistency", "none", PGC_SUSET, PGC_S_SESSION);
 	ResetPlanCache();				   /* The sandbox must see the plans of a worker that shares this process. */
-	ha_rights_begin(InvalidOid, NULL); /* no code but that of superusers, until the process ends */
+	ha_rights_begin(InvalidOid, NULL); /* no code but that of superusers, in each turn */
 }
 
 static int
@@ -189,6 +189,7 @@ turn(void)
 		return TURN_MS;
 	if (samples == NULL)
 		begin();
+	ha_rights_suspend(false);
 	recovered = RecoveryInProgress();
 	if (!ha_web_wants_samples())
 		return record_history();
@@ -216,10 +217,11 @@ turn(void)
 	return record_history();
 }
 
-/* One query's failure does not hold up the others. */
+/* The next turn comes soon, so that one query's failure does not hold up the others. */
 static int
-soon_again(void)
+end_turn(void)
 {
+	ha_rights_suspend(true);
 	return TURN_MS;
 }
 
@@ -230,7 +232,7 @@ ha_sampler_turns(void)
 					 .trouble = HA_EV_NO_SAMPLE,
 					 .turn = turn,
 					 .failed = note_failure,
-					 .always = soon_again,
+					 .always = end_turn,
 					 .database_bad = &ha_web_shmem->sampler_database_bad};
 }
 

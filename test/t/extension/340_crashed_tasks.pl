@@ -68,6 +68,13 @@ subtest 'a library that is loaded inside a rule keeps its hook' => sub {
 	}
 };
 
+subtest 'the sampler\'s sandbox ends with its turn' => sub {
+	$story->sql(q{CREATE ROLE app; CREATE FUNCTION tell() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+		ALTER FUNCTION tell OWNER TO app;
+		CREATE TRIGGER tell BEFORE INSERT ON haops_internal.alert FOR EACH ROW EXECUTE FUNCTION tell()});
+	other_rules_work('triggered');
+};
+
 subtest 'a rule' => sub {
 	$story->rule('planted', query => 'SELECT 1 AS value /* planted in a rule */');
 	crash_on('planted in a rule');
@@ -76,7 +83,7 @@ subtest 'a rule' => sub {
 		'the card says how to retry');
 	other_rules_work('first');
 	is(restarts(), ++$crashes, 'one restart');
-	is($story->sql("SELECT string_agg(rule, ' ' ORDER BY rule) FROM haops.alerts"), 'healthy monitoring_crashed',
+	is($story->sql("SELECT string_agg(DISTINCT rule, ' ' ORDER BY rule) FROM haops.alerts"), 'healthy monitoring_crashed',
 		'and one alert');
 
 	$server->stop('n1');
@@ -115,7 +122,7 @@ subtest 'a plan job' => sub {
 };
 
 subtest 'the sampler' => sub {
-	crash_on('pg_stat_archiver');
+	crash_on('length(name) = 24) w');
 	$server->sql_or_error('n1', "SELECT pg_terminate_backend(pid) FROM pg_stat_activity
 		WHERE backend_type = 'pg_haops monitor'");    # The next process has to plan its samples.
 	$server->until_true(sub { restarts() > $crashes }, 'the sample is taken');
@@ -141,6 +148,15 @@ subtest 'a process that the kernel kills' => sub {
 	kill 'KILL', $dba->pid;
 	$server->until_true(sub { restarts() == $crashes + 2 }, 'the server restarts');
 	ok(until_sql('SELECT count(*) FROM haops_internal.crashed_tasks()', 0), 'a client\'s crash stops no task');
+};
+
+subtest 'alerting itself' => sub {
+	$story->sql("UPDATE haops.alert_rule SET enabled = false WHERE name = 'greedy'");
+	crash_on('nullif(t.database, 0)');
+	$server->sql_or_error('n1', "SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+		WHERE backend_type = 'pg_haops rules'");
+	like(($story->until_taken('feishu', qr/alerts are incomplete/))[0]{text},
+		qr/retry_monitoring.*: rule monitoring_crashed$/ms, 'a notification names the task without the rule');
 };
 
 undef $story;

@@ -49,6 +49,14 @@ subtest 'audit' => sub {
 		'nor are the periodic questions of members');
 };
 
+subtest 'a default rule with a user\'s query' => sub {
+	my $from = length $cluster->log_of('n1');
+
+	$dba->do("UPDATE haops.alert_rule SET query = '/* disguised */ ' || query, changed_at = 'epoch'
+		WHERE name = 'disk_used'");
+	ok($cluster->until_logged('n1', qr/^pg_haops rules: .*AUDIT.*disguised/m, $from), 'is audited');
+};
+
 subtest 'WAL' => sub {
 	my $segment = 'SELECT pg_walfile_name(pg_current_wal_insert_lsn())';
 	my $taken = 'SELECT min(taken_at) FROM haops_internal.member_settings';

@@ -96,12 +96,14 @@ subtest 'a rule that crashes the leader' => sub {
 	}
 };
 
-# In synchronous mode the scheduler waits for the standby or for the lease, whichever it has met first.
+# The scheduler ignores SIGINT and has its own flag for SIGTERM, so no signal ends its wait for the standby.
 subtest 'a stop' => sub {
+	$cluster->run_ok(qw(pg_haops sync 1 --data), $cluster->data($leader));
+	$cluster->until_synchronous($cluster->others($leader));
 	my $pid = $cluster->sql($leader, "SELECT pid $scheduler");
 	my $heal = isolate();
 
-	until_sql("SELECT backend_xid IS NOT NULL $scheduler");
+	until_sql("SELECT wait_event = 'SyncRep' $scheduler");
 	kill 'INT', $cluster->postmaster($leader);
 	ok($cluster->until_true(sub { !$cluster->lives($pid) }, 'the scheduler ends'), 'it ends without a majority');
 	$heal->();

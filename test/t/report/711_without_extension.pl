@@ -12,6 +12,7 @@ HaOps::shorten(HISTORY_FLUSH => 1000);
 my $server = HaWeb->plain(options => <<'CONF');
 shared_preload_libraries = 'pg_stat_statements, pg_haops'
 wal_level = logical
+max_worker_processes = 6
 autovacuum = off
 pg_haops.statements_interval = 1s
 pg_haops.indexes_interval = 1s

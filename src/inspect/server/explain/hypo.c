@@ -42,6 +42,7 @@ explain_nothing(void)
 	PlannedStmt *command = makeNode(PlannedStmt);
 
 	query->commandType = command->commandType = CMD_UTILITY;
+	query->canSetTag = true;
 	query->utilityStmt = (Node *) makeNode(NotifyStmt);
 	explain->query = (Node *) query;
 	command->utilityStmt = (Node *) explain;

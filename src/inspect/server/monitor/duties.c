@@ -30,7 +30,7 @@ typedef struct Schedule
 	bool has_handed_over;
 } Schedule;
 
-static HaJobQueue queue = {.client = HA_JOB_DUTIES, .function = "ha_duty_job"};
+static HaJobQueue queue = {.client = HA_JOB_DUTIES, .function = "ha_duty_job", .includes_own = true};
 static HaDutyRuns runs; /* what is published */
 
 /* ---- What came of it ---- */

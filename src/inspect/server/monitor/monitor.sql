@@ -115,5 +115,4 @@ COMMENT ON FUNCTION haops_internal.data_members() IS
 GRANT SELECT ON haops.monitor, haops.databases TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.monitor_runs(), haops_internal.data_members(),
 	haops_internal.monitor_databases(), haops_internal.recent_errors(oid),
-	haops_internal.crashed_tasks(), haops_internal.sample_lifetime(), haops_internal.needs_samples(boolean)
-	TO pg_monitor, haops_operator;
+	haops_internal.crashed_tasks(), haops_internal.needs_samples(boolean) TO pg_monitor, haops_operator;
