@@ -302,7 +302,7 @@ ha_sessions_end_waits(void)
 				end_wait_for_standbys(&ProcGlobal->allProcs[i]);
 		}
 		if (commits)
-			pg_usleep(1000);
+			(void) WaitLatch(NULL, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 1, PG_WAIT_EXTENSION);
 	}
 }
 

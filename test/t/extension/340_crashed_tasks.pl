@@ -83,8 +83,8 @@ subtest 'a rule' => sub {
 		'the card says how to retry');
 	other_rules_work('first');
 	is(restarts(), ++$crashes, 'one restart');
-	is($story->sql("SELECT string_agg(DISTINCT rule, ' ' ORDER BY rule) FROM haops.alerts"), 'healthy monitoring_crashed',
-		'and one alert');
+	is($story->sql("SELECT string_agg(DISTINCT rule, ' ' ORDER BY rule) FROM haops.alerts"),
+		'healthy monitoring_crashed', 'and one alert');
 
 	$server->stop('n1');
 	$server->start('n1');
