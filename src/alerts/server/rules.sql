@@ -369,10 +369,12 @@ INSERT INTO haops.alert_rule (is_default, name, severity, comparison, threshold,
 			WHERE d.oid = t.database), nullif(t.database, 0)::text, current_database()) AS database
 		FROM haops_internal.crashed_tasks() t$$,
 	'monitoring task "{task}" crashed a server, and is stopped in database {database}',
-	'Other monitoring and failover continue. The cause is often a fault in another extension that the task has called. '
+	'Failover continues, and so does other monitoring until four tasks have crashed. The cause is often a fault in '
+	'another extension that the task has called. '
 	'Look in the server log, remove the cause, and then try the task again.',
 	'监控任务 "{task}" 导致服务器崩溃，已在数据库 {database} 中停止',
-	'其他监控和故障切换不受影响。常见原因是该任务调用的其他扩展存在缺陷。请查看服务器日志，排除原因后重试该任务。',
+	'故障切换不受影响；崩溃的任务达到四个之前，其他监控照常运行。'
+	'常见原因是该任务调用的其他扩展存在缺陷。请查看服务器日志，排除原因后重试该任务。',
 	'SELECT haops.retry_monitoring();'),
 (true, 'rule_not_evaluated', 'warning', '>', 0, NULL, NULL, NULL,
 	'10 min', '1 min', '1 min', 'leader', '{node}', '{}', '{}',

@@ -23,6 +23,7 @@
 #include "libpq/crypt.h"
 #include "postmaster/bgworker.h"
 #include "replication/server/shmem.h"
+#include "runtime/server/crashed_tasks.h"
 #include "runtime/server/guc.h"
 #include "tcop/tcopprot.h"
 #include "utils/builtins.h"
@@ -243,6 +244,8 @@ ha_worker_login_main(Datum arg)
 
 	pqsignal(SIGTERM, die); /* the default ends the process inside the handler, whatever spinlock it holds */
 	BackgroundWorkerUnblockSignals();
+	if (ha_task_of_worker("roles") != NULL)
+		return; /* The roles stay as they are. Another crash at each start would leave the cluster without a leader. */
 	ha_workers_connect(HA_LOGIN_DATABASE);
 	ha_workers_begin_session("pg_haops login");
 	ha_guc_key_path(path);

@@ -15,6 +15,7 @@
 #include "libpq/libpq-be.h"
 #include "replication/logicalworker.h"
 #include "fence/server/gate.h"
+#include "replication/syncrep.h"
 #include "runtime/server/hook.h"
 #include "runtime/server/process_kind.h"
 #include "storage/ipc.h"

@@ -27,7 +27,7 @@
 #define OWN_RULE "monitoring_crashed"
 #define TASK_SIZE 128
 #define DATABASES_MAX 2
-#define OF_ONE_KIND_MAX 3
+#define CRASHES_MAX 4
 #define TELL_MS 500
 #define REPORT_AGAIN_US (INT64CONST(86400000) * HA_US_PER_MS)
 #define HANDLER_STACK_BYTES ((size_t) 128 * 1024)
@@ -148,9 +148,9 @@ const char *
 ha_task_refusal(Oid database, const char *kind, const char *name)
 {
 	const Task task = task_of(database, kind, name);
-	size_t kind_end = strlen(task_of(database, kind, "").record);
+	bool is_needed = strcmp(kind, "worker") == 0 || strcmp(name, OWN_RULE) == 0;
 	int databases = 0;
-	int of_kind = 0;
+	int crashes = 0;
 	bool same = false;
 	int64 made_us;
 	DIR *all;
@@ -161,9 +161,9 @@ ha_task_refusal(Oid database, const char *kind, const char *name)
 	{
 		same |= strcmp(record, task.record) == 0;
 		databases += strcmp(strchr(record, ' '), strchr(task.record, ' ')) == 0;
-		of_kind += OidIsValid(database) && strncmp(record, task.record, kind_end) == 0 && strcmp(name, OWN_RULE) != 0;
+		crashes++;
 	}
-	return same || databases >= DATABASES_MAX || of_kind >= OF_ONE_KIND_MAX ?
+	return same || databases >= DATABASES_MAX || (crashes >= CRASHES_MAX && !is_needed) ?
 		"stopped after a crash of the server; haops.retry_monitoring() tries again" :
 		NULL;
 }

@@ -6,8 +6,8 @@
  * dies of a fault, the task is recorded with its database in a file, and is refused until haops.retry_monitoring().
  * Members tell each other by events, so that the next leader does not repeat the task.
  *
- * One cause may lie behind many tasks. A task that has crashed in two databases is refused in all of them, and three
- * crashed tasks of one kind stop that kind in their database.
+ * One cause may lie behind many tasks. A task that has crashed in two databases is refused in all of them, and four
+ * crashes stop all tasks except the alert about them.
  */
 #ifndef HA_RUNTIME_SERVER_CRASHED_TASKS_H
 #define HA_RUNTIME_SERVER_CRASHED_TASKS_H

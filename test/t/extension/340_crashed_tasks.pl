@@ -150,8 +150,20 @@ subtest 'a process that the kernel kills' => sub {
 	ok(until_sql('SELECT count(*) FROM haops_internal.crashed_tasks()', 0), 'a client\'s crash stops no task');
 };
 
-subtest 'alerting itself' => sub {
+subtest 'one cause behind many rules' => sub {
 	$story->sql("UPDATE haops.alert_rule SET enabled = false WHERE name = 'greedy'");
+	$crashes = restarts();
+	$story->rule("many$_", query => 'SELECT 1 AS value /* many */') for 1 .. 6;
+	crash_on('/* many */');
+	ok(until_sql("SELECT count(*) FROM haops.alerts WHERE rule = 'monitoring_crashed'
+		AND labels ->> 'task' ~ 'many'", 4), 'the alert names four');
+	until_sql("SELECT count(*) FROM haops.alert_evaluation WHERE rule ~ '^many' AND why ~ 'retry_monitoring'", 6);
+	is(restarts(), $crashes + 4, 'and the others are not tried');
+	crash_on('');
+	$story->sql('SELECT haops.retry_monitoring()');
+};
+
+subtest 'alerting itself' => sub {
 	crash_on('nullif(t.database, 0)');
 	$server->sql_or_error('n1', "SELECT pg_terminate_backend(pid) FROM pg_stat_activity
 		WHERE backend_type = 'pg_haops rules'");

@@ -96,6 +96,18 @@ subtest 'a rule that crashes the leader' => sub {
 	}
 };
 
+subtest 'a crash of the worker that maintains the roles' => sub {
+	my $before = crashes();
+	my ($standby) = $cluster->others($leader);
+
+	$cluster->sql($standby, "ALTER SYSTEM SET neighbour.crash_on = 'SELECT pg_terminate_backend(pid) FROM pg_stat_'");
+	$cluster->stop($standby);
+	$cluster->start($standby);
+	until_sql("SELECT count(*) = 1 FROM haops_internal.crashed_tasks() WHERE task ~ '^worker roles'");
+	$cluster->until_ready($leader);
+	is(crashes(), $before + 1, 'is not repeated at the next start');
+};
+
 # The scheduler ignores SIGINT and has its own flag for SIGTERM, so no signal ends its wait for the standby.
 subtest 'a stop' => sub {
 	$cluster->run_ok(qw(pg_haops sync 1 --data), $cluster->data($leader));
