@@ -76,18 +76,11 @@ SET search_path = pg_catalog, pg_temp
 AS $$ SELECT CASE current_setting('archive_timeout') WHEN '0' THEN interval '1 hour' ELSE interval '1 day' END $$;
 COMMENT ON FUNCTION haops_internal.sample_lifetime() IS 'how long a stored sample of indexes or settings is trusted';
 
-CREATE FUNCTION haops_internal.write_costs_segment() RETURNS boolean
-LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
-AS 'MODULE_PATHNAME', 'ha_api_write_costs_segment';
-COMMENT ON FUNCTION haops_internal.write_costs_segment() IS
-'whether archive_timeout would switch the WAL segment only because of a write now';
-
 CREATE FUNCTION haops_internal.sample_can_wait(taken_at timestamptz) RETURNS boolean
 LANGUAGE sql VOLATILE PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT (taken_at > clock_timestamp() - haops_internal.sample_lifetime() + interval '1 hour') IS TRUE
-		AND haops_internal.write_costs_segment()
 $$;
 COMMENT ON FUNCTION haops_internal.sample_can_wait(timestamptz) IS
 'whether a sample that equals the one stored at that time need not be stored';

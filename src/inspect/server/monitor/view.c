@@ -6,7 +6,6 @@
 #include "runtime/server/compat.h"
 
 #include "access/xact.h"
-#include "access/xlog_internal.h"
 #include "inspect/server/history/shmem.h"
 #include "inspect/server/monitor/guc_samples.h"
 #include "inspect/server/shmem.h"
@@ -24,7 +23,6 @@ PG_FUNCTION_INFO_V1(ha_api_monitor);
 PG_FUNCTION_INFO_V1(ha_api_needs_samples);
 PG_FUNCTION_INFO_V1(ha_api_monitor_databases);
 PG_FUNCTION_INFO_V1(ha_api_monitor_installed);
-PG_FUNCTION_INFO_V1(ha_api_write_costs_segment);
 
 static void
 tell_unloaded(int level)
@@ -131,14 +129,4 @@ ha_api_monitor_installed(PG_FUNCTION_ARGS)
 		RegisterXactCallback(count_install, &pending);
 	registered = pending = true;
 	PG_RETURN_VOID();
-}
-
-/* This is the checkpointer's own condition, negated (CheckArchiveTimeout(), 15 to 19). */
-Datum
-ha_api_write_costs_segment(PG_FUNCTION_ARGS)
-{
-	XLogRecPtr switched;
-
-	(void) GetLastSegSwitchData(&switched);
-	PG_RETURN_BOOL(XLogArchiveTimeout > 0 && !RecoveryInProgress() && GetLastImportantRecPtr() <= switched);
 }
