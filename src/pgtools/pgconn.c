@@ -233,7 +233,9 @@ begin_connection(const char *conninfo, const HaPgTarget *login)
 {
 	char password[HA_LOGIN_PASSWORD_SIZE] = "";
 	const char *const names[] = {"dbname", "options", "password", "replication", NULL};
-	const char *options = login->untracked ? OPTIONS " -c pg_stat_statements.track=none" : OPTIONS;
+	const char *options = login->untracked ? OPTIONS " -c pg_stat_statements.track=none" :
+		login->expires					   ? OPTIONS " -c idle_session_timeout=5min" :
+											 OPTIONS;
 	const char *const values[] = {conninfo, login->console ? "" : options, password, login->replication ? "true" : "",
 								  NULL};
 	PGconn *conn = NULL;

@@ -66,6 +66,7 @@ typedef struct HaPgTarget
 	bool replication;
 	bool console;			/* This is PgBouncer's console, which takes no options and no SET. */
 	bool untracked;			/* pg_stat_statements counts nothing of the session, if the role may turn that off. */
+	bool expires;			/* The server ends the session when it has been idle for minutes, as after our crash. */
 	const char *login_hint; /* This is the hint when the login fails. */
 	HaFault fault;			/* This says why the conninfo is empty. */
 

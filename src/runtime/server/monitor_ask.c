@@ -39,6 +39,7 @@ query_by_key(const HaMember *member, const char *database, HaSql sql, int32 limi
 	HaKey key;
 	const HaMemberLogin login = {&key, member, HA_MONITOR_APPLICATION, limit_ms * HA_US_PER_MS, .database = database};
 	HaKeyError error;
+	HaPgTarget target;
 	PGresult *result;
 
 	ha_guc_key_path(path);
@@ -48,7 +49,9 @@ query_by_key(const HaMember *member, const char *database, HaSql sql, int32 limi
 		ha_fault(fault, ha_key_hint(error), "%s", ha_key_text(error));
 		return NULL;
 	}
-	result = ha_pgconn_query(ha_member_login(&login), sql, fault);
+	target = ha_member_login(&login);
+	target.expires = true;
+	result = ha_pgconn_query(target, sql, fault);
 	ha_key_wipe(&key);
 	return result;
 }
@@ -61,8 +64,8 @@ ha_monitor_ask_rows(const HaMember *member, const char *database, HaSql sql, int
 	bool ok;
 
 	ha_monitor_commit();
-	/* Without a timeout of its own, the member's backend would wait on, also when this machine has failed. */
-	sql.word[0] = psprintf("SET statement_timeout = %d; SET idle_session_timeout = '5min'; %s%s", limit_ms + LATER_MS,
+	/* Without a timeout of its own, the member's backend would wait on. */
+	sql.word[0] = psprintf("SET statement_timeout = %d; %s%s", limit_ms + LATER_MS,
 						   ha_schema_is_used(sql.word[0]) ? HA_SCHEMA_ENTER "; " : "", sql.word[0]);
 	sql.as_literals = true;
 	ha_pgconn_interrupted = interrupted;
