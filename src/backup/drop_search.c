@@ -6,12 +6,15 @@
 #include "common/moment.h"
 
 #define MATCHES_KEPT 20
+#define SIMILAR_BYTES_MAX 300
 #define SEGMENTS_AFTER_MATCH 32
 
 typedef struct Search
 {
 	const HaCatalog *catalog;
+	const char *text;
 	HaTableName table;
+	HaPath similar;
 	const char *database;
 	HaLsn chosen_lsn; /* This is 0 if any commit may match. */
 
@@ -29,10 +32,44 @@ typedef struct Search
 bool
 ha_drop_search_parse_name(const char *text, HaTableName *name, HaFault *fault)
 {
-	return ha_table_name_parse(text, name) ||
-		ha_fault(fault,
-				 "write the name as in SQL: SCHEMA.TABLE, with double quotes around names that have capital letters",
-				 "the value of --table is not the name of a table");
+	if (ha_table_name_parse(text, name))
+		return true;
+	*name = (HaTableName){0};
+	return ha_fault(fault,
+					"write the name as in SQL: SCHEMA.TABLE, with double quotes around names that have capital letters",
+					"the value of --table is not the name of a table");
+}
+
+void
+ha_drop_search_note_similar(const HaDropTracker *tracker, const char *text, HaPath *list)
+{
+	for (size_t i = 0; i < tracker->committed_count; i++)
+	{
+		const HaTableDrop *drop = ha_drop_tracker_committed(tracker, i);
+
+		if (ha_table_name_resembles(text, drop->name.table))
+			ha_drop_search_add_candidate(list, drop->database, &drop->name);
+	}
+}
+
+void
+ha_drop_search_add_candidate(HaPath *list, const char *database, const HaTableName *name)
+{
+	HaPath written;
+	HaText text = ha_text(written.text, sizeof(written.text));
+	HaPath candidate;
+
+	ha_table_name_add(&text, name);
+	candidate = ha_path("--table %s --database %s", ha_path_quoted(written.text).text, ha_path_quoted(database).text);
+	if (strlen(list->text) < SIMILAR_BYTES_MAX && strstr(list->text, candidate.text) == NULL)
+		*list = ha_path("%s%s%s", list->text, list->text[0] != '\0' ? ", or " : "", candidate.text);
+}
+
+bool
+ha_drop_search_refuse_similar(const char *list, HaFault *fault)
+{
+	return ha_fault(fault, ha_path("if you mean it, specify %s", list).text,
+					"no table of exactly this name was found, but one of a similar name");
 }
 
 /* A transaction that has truncated a table several times, or dropped it afterwards, is one match. */
@@ -81,6 +118,7 @@ visit(void *self, const HaWalRecord *record)
 		return true;
 	if (!ha_drop_tracker_read(&search->tracker, record))
 		return false;
+	ha_drop_search_note_similar(&search->tracker, search->text, &search->similar);
 	search->has_unnamed |= record->kind == HA_WAL_COMMIT && record->removes_files &&
 		search->tracker.committed_count == 0;
 	for (size_t i = 0; i < search->tracker.committed_count; i++)
@@ -164,6 +202,10 @@ refuse_missing(Search *search, HaFault *fault)
 		return ha_fault(fault, NULL, "%.600s was committed at %s, before the end of the oldest backup at %s",
 						ha_table_drop_describe(&search->match[0]).text, ha_moment_text(search->match[0].commit_us).text,
 						ha_moment_text(oldest->ended_us).text);
+	if (search->similar.text[0] != '\0')
+		return ha_drop_search_refuse_similar(search->similar.text, fault);
+	if (!ha_drop_search_parse_name(search->text, &search->table, fault))
+		return false;
 	return ha_fault(fault,
 					ha_path("check the name, and write it as in SQL; an earlier drop cannot be restored%s%s",
 							ha_repository_has_stanza(catalog->repository) ?
@@ -205,10 +247,10 @@ bool
 ha_drop_search(const HaCatalog *catalog, const char *table, const char *database, const HaTarget *chosen,
 			   HaTableDrop *drop, HaFault *fault)
 {
-	Search search = {.catalog = catalog, .database = database, .from = UINT64_MAX};
+	Search search = {.catalog = catalog, .text = table, .database = database, .from = UINT64_MAX};
 
 	*drop = (HaTableDrop){0};
-	if (!ha_drop_search_parse_name(table, &search.table, fault))
+	if (!ha_drop_search_parse_name(table, &search.table, fault) && chosen != NULL)
 		return false;
 	search.chosen_lsn = chosen != NULL && chosen->kind == HA_TARGET_LSN ? chosen->lsn : 0;
 	if ((chosen == NULL || search.chosen_lsn != 0) && !read_ranges(&search, fault))

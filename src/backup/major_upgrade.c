@@ -12,8 +12,6 @@
 #include "common/path.h"
 #include "common/process.h"
 
-#define ASK_US (20 * HA_SECOND_US)
-
 /* Both are empty while archive_mode is off. */
 typedef struct Archiver
 {
@@ -143,23 +141,14 @@ check_pgbackrest(const HaArchiveUpgrade *upgrade, const char *command, int major
 		ha_pgbackrest_move_data_path(&push, upgrade->local->data, upgrade->new_data, true, advice, fault);
 }
 
-static void
-keep_line(void *self, const char *line)
-{
-	*(HaPath *) self = ha_path("%s", line);
-}
-
 /* Only a plain name can be looked up. A library with a path is the same file for both versions. */
 static bool
 check_library(const HaArchiveUpgrade *upgrade, const char *library, int major, HaTeller advice, HaFault *fault)
 {
-	HaPath program = ha_path("%s/pg_config", upgrade->new_programs);
-	const char *const argv[] = {program.text, "--pkglibdir", NULL};
-	HaPath directory = {""};
-	HaProcessJob job = {.argv = argv, .limit_us = ASK_US, .line = keep_line, .self = &directory};
+	HaPath directory = ha_pgdata_directory(upgrade->new_programs, "--pkglibdir");
 	const char *name = strncmp(library, "$libdir/", strlen("$libdir/")) == 0 ? strchr(library, '/') + 1 : library;
 
-	if (strchr(name, '/') != NULL || !ha_process_run(&job, &(HaProcessEnd){0}))
+	if (strchr(name, '/') != NULL || directory.text[0] == '\0')
 	{
 		say(advice, "archive_library must name a library that was built for PostgreSQL %d", major);
 		return true;

@@ -64,6 +64,7 @@ take_record(void *self, const HaWalRecord *record)
 
 	walk->reached = (target->kind == HA_TARGET_LSN && record->end > target->lsn) ||
 		(target->kind == HA_TARGET_TIME && record->kind == HA_WAL_COMMIT && record->wall_us > target->wall_us);
+	plan->next_commit_lsn = walk->reached ? record->start : UINT64_MAX;
 	if (walk->reached || (target->kind == HA_TARGET_NAME && record->start >= walk->until))
 		return false;
 	if (record->kind == HA_WAL_TABLESPACE && record->name[0] != '\0' && walk->tablespaces++ < HA_PLAN_TABLESPACES_MAX)

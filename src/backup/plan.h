@@ -37,6 +37,7 @@ typedef struct HaPlan
 	HaLsn last_lsn;			 /* start of the last record that is replayed */
 	HaLsn expected_lsn;		 /* its end */
 	int64_t commit_us;		 /* of the last commit up to there; 0 = none since the backup began */
+	HaLsn next_commit_lsn;	 /* The first commit after a target time starts here; UINT64_MAX if there is none. */
 	bool past_end;			 /* no commit follows the target time */
 	int tablespace_count;	 /* that are created on the way */
 	char tablespace[HA_PLAN_TABLESPACES_MAX][HA_WAL_NAME_SIZE];

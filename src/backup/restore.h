@@ -52,6 +52,13 @@ typedef struct HaRestore
 	int client_exit_code; /* of the last one */
 } HaRestore;
 
+/*
+ * Checks the locales, libraries and extensions of a saved configuration. What would keep the server from starting is an
+ * error if it `must_start`, and otherwise a warning. `options` are the words that create will get.
+ */
+extern bool ha_restore_check_machine(const HaSaved *saved, const char *programs, bool must_start, const char *options,
+									 HaTeller teller, HaFault *fault);
+
 /* A lasting fault: the backup or its WAL does not give what the plan says. The caller removes what is left. */
 extern bool ha_restore_run(HaRestore *restore, HaFault *fault);
 

@@ -10,6 +10,7 @@
 #include "common/moment.h"
 #include "member/archived.h"
 #include "settings/bring.h"
+#include "settings/quarantine.h"
 #include "settings/restored.h"
 
 #define LINE_SIZE (PATH_MAX + 64)
@@ -139,26 +140,14 @@ keep_places_here(const HaRestore *restore, HaFault *fault)
 	return ok;
 }
 
-/*
- * Archiving is off: the cluster may still live, and this server's timeline could have the number of its next one. The
- * hooks would move that cluster's addresses.
- */
 static bool
 make_copy(const HaRestore *restore, const HaLocal *local, HaFault *fault)
 {
-	static const char *const hooks[] = {"pg_haops.on_opening",		 "pg_haops.on_promote",
-										"pg_haops.on_fence",		 "pg_haops.on_unfence",
-										"pg_haops.on_demote",		 "pg_haops.on_rejoin",
-										"pg_haops.on_leader_change", NULL};
-	HaPath altered = ha_path("%s/" HA_RESTORE_AUTO_CONF, local->data);
 	HaTeller teller = restore->plan->catalog->repository->teller;
 	HaPath superuser = ha_saved_fact(&restore->saved, "account");
-	int count;
 
-	return ha_conffile_unset(ha_path("%s/postgresql.conf", local->data).text, hooks, &count, fault) &&
-		ha_conffile_unset(altered.text, hooks, &count, fault) &&
-		ha_conffile_unset(altered.text, (const char *const[]){"archive_mode", NULL}, &count, fault) &&
-		append(restore, HA_RESTORE_AUTO_CONF, "archive_mode", "off", fault) &&
+	(void) ha_files_remove(local->data, HA_SAVED_MISSING_FILE);
+	return ha_quarantine_begin(local, true, fault) &&
 		(restore->use == HA_RESTORE_NEW_CLUSTER || ha_restored_choose_sockets(local, teller, fault)) &&
 		ha_restored_admit(local, superuser.text[0] != '\0' ? superuser.text : "postgres", teller, fault);
 }

@@ -18,6 +18,7 @@
 #include "common/mac.h"
 #include "common/moment.h"
 #include "backup/pgbackrest/command.h"
+#include "settings/quarantine.h"
 
 #define TURN_US (20 * HA_US_PER_MS)
 #define TELL_EVERY_US (5000 * HA_US_PER_MS)
@@ -41,7 +42,6 @@ static const char settings[] = "listen_addresses = ''\n"
 							   "log_min_error_statement = panic\n"
 							   "session_replication_role = replica\n"
 							   "client_min_messages = error\n"
-							   "max_logical_replication_workers = 0\n"
 							   "max_replication_slots = 500\n"
 							   "dynamic_shared_memory_type = sysv\n"
 							   "allow_in_place_tablespaces = on\n"
@@ -121,6 +121,8 @@ write_settings(HaRestore *restore, HaFault *fault)
 			 control.max_locks > LOCKS_MIN ? (unsigned) control.max_locks : LOCKS_MIN,
 			 control.max_prepared > PREPARED_MIN ? (unsigned) control.max_prepared : PREPARED_MIN,
 			 control.commit_timestamps ? "on" : "off");
+	for (const HaQuarantineRule *rule = ha_quarantine_rules; rule->setting != NULL; rule++)
+		(void) ha_conffile_add(text, sizeof(text), rule->setting, rule->value);
 	if (!ha_conffile_add(text, sizeof(text), "shared_preload_libraries", restore->preload ? restore->preload : "") ||
 		!ha_conffile_add(text, sizeof(text), "data_directory", restore->data.text))
 		return ha_fault(fault, NULL,

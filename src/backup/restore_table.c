@@ -12,11 +12,15 @@
 
 #include "backup/restore.h"
 #include "pgtools/login.h"
+#include "backup/drop_search.h"
 
 #define ANSWER_SIZE 16
 
 static const char find_by_name[] =
 	"SELECT COALESCE(pg_catalog.to_regclass(:'table')::pg_catalog.oid, '0') AS id \\gset\n";
+
+static const char similar[] = "SELECT format('%s.%I', relnamespace::regnamespace, relname) FROM pg_class"
+							  " WHERE relkind IN ('r', 'p') AND strpos(lower(:'table'), lower(relname)) > 0";
 
 /*
  * Three letters: its kind; u if it or a partition is unlogged or foreign; c if other tables inherit from it. Its OID
@@ -46,7 +50,8 @@ static const char print[] =
 	"SELECT string_agg(format(E'\\t%I %s', attname, format_type(atttypid, atttypmod)), E',\\n' ORDER BY attnum)"
 	" AS columns, string_agg(quote_ident(attname), ', ' ORDER BY attnum) AS names FROM pg_attribute"
 	" WHERE attrelid = :'id'::oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '' \\gset\n"
-	"SELECT format(E'\\\\set ON_ERROR_STOP on\\nSET client_encoding = %1$L;\\nBEGIN;\\n"
+	"SELECT format(E'\\\\set ON_ERROR_STOP on\\n\\\\set AUTOCOMMIT on\\n"
+	"SET client_encoding = %1$L;\\nBEGIN;\\n"
 	"SET LOCAL lc_monetary = ''C''; SET LOCAL array_nulls = on; SET LOCAL xmloption = content;\\n"
 	"CREATE UNLOGGED TABLE %2$s (\\n%3$s);\\nCOPY %2$s FROM stdin;', :'server', :'copy', :'columns');\n"
 	"SELECT format('COPY %s (%s) TO STDOUT', oid::regclass, :'names') FROM pg_class WHERE relkind <> 'p'"
@@ -69,11 +74,32 @@ static const char print[] =
 	" AND (indrelid = c.oid OR indrelid IN (SELECT relid FROM pg_partition_tree(c.oid)))) d"
 	" WHERE c.oid = :'id'::oid;\n";
 
+static void
+find_similar(HaRestore *restore, const char *table, const char *all, HaPath *list)
+{
+	HaPath variable = ha_path("table=%s", table);
+	HaQuestion question = {.by_reader = true, .script = similar, .variable = variable.text};
+
+	for (question.database = all; question.database[0] != '\0'; question.database += strlen(question.database) + 1)
+	{
+		char *answer = ha_restore_ask(restore, &question, &(HaFault){0});
+		HaTableName name;
+
+		for (char *rest = answer, *line; (line = strsep(&rest, "\n")) != NULL;)
+		{
+			if (ha_table_name_parse(line, &name) && ha_table_name_resembles(table, name.table))
+				ha_drop_search_add_candidate(list, question.database, &name);
+		}
+		free(answer);
+	}
+}
+
 /* A database in which the name can't even be asked for, because of its encoding, has no such table. */
 static bool
 find_database(HaRestore *restore, HaQuestion *question, const char *all, char kind[ANSWER_SIZE], HaFault *fault)
 {
 	const char *found = NULL;
+	HaPath candidates = {""};
 
 	for (question->database = all; question->database[0] != '\0'; question->database += strlen(question->database) + 1)
 	{
@@ -94,6 +120,10 @@ find_database(HaRestore *restore, HaQuestion *question, const char *all, char ki
 		found = has ? question->database : found;
 	}
 	question->database = found;
+	if (found == NULL)
+		find_similar(restore, strchr(question->variable, '=') + 1, all, &candidates);
+	if (candidates.text[0] != '\0')
+		return ha_drop_search_refuse_similar(candidates.text, fault);
 	return found != NULL ||
 		ha_fault(fault,
 				 "write the name as in SQL: SCHEMA.TABLE, with double quotes around names that have capital "

@@ -244,7 +244,7 @@ void
 ha_table_loader_print_head(FILE *out, const char *database, const char *encoding)
 {
 	fputs("-- This file of pg_haops restore --before-drop is for psql. It loads in one transaction.\n"
-		  "\\set ON_ERROR_STOP on\n\\set QUIET on\n\\set SHOW_CONTEXT never\n"
+		  "\\set ON_ERROR_STOP on\n\\set AUTOCOMMIT on\n\\set QUIET on\n\\set SHOW_CONTEXT never\n"
 		  "\\connect -reuse-previous=on postgresql:///",
 		  out);
 	for (const unsigned char *c = (const unsigned char *) database; *c != '\0'; c++)

@@ -411,21 +411,6 @@ ha_command_words(const HaCommand *command, const char *words[HA_COMMAND_WORDS_MA
 
 /* ---- Speaking ---- */
 
-HaPath
-ha_command_quoted(const char *word)
-{
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:";
-	HaPath text = {"'"};
-	size_t used = 1;
-
-	if (word[strspn(word, plain)] == '\0')
-		return ha_path("%s", word);
-	for (; *word != '\0' && used + 6 < sizeof(text.text); word++)
-		used += (size_t) snprintf(text.text + used, 5, *word == '\'' ? "'\\''" : "%c", *word);
-	text.text[used] = '\'';
-	return text;
-}
-
 bool
 ha_command_set_language(const HaCommand *command, const char *name, bool json, HaExit *code)
 {

@@ -74,9 +74,6 @@ extern bool ha_command_read(const HaCommand *command, int argc, char **argv, int
 #define HA_COMMAND_WORDS_MAX 128
 extern void ha_command_words(const HaCommand *command, const char *words[HA_COMMAND_WORDS_MAX]);
 
-/* This function quotes a word, if need be, for a line that the user pastes into a shell. */
-extern HaPath ha_command_quoted(const char *word);
-
 /* main() sets the example that a command's help shows. */
 extern const char *ha_command_example;
 

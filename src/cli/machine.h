@@ -75,4 +75,16 @@ extern bool ha_machine_check_port(int port, HaFault *fault);
 /* Starts or stops a listed server, and waits for that. */
 extern bool ha_machine_control(bool start, HaFault *fault);
 
+/* Root gives the account a directory that is missing, or empty and root's, such as a new mount point. */
+extern bool ha_machine_hand_over(const char *directory, const struct passwd *account, HaFault *fault);
+
+/*
+ * Root becomes the owner of the repository that the first path names, and makes that first if `may_be_new`. All paths
+ * keep their meaning. The list ends with NULL, and a path that was not given is NULL.
+ */
+extern bool ha_machine_become_owner_of(const char **const *paths, bool may_be_new, HaFault *fault);
+
+/* Root hands these directories over, and removes those that it has made if they are empty when the program ends. */
+extern bool ha_machine_lend(const char *const directories[3], const struct passwd *account, HaFault *fault);
+
 #endif

@@ -15,4 +15,7 @@ typedef struct HaPath
 /* Empty if it does not fit. */
 extern HaPath ha_path(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
+/* This function quotes a word, if need be, for a line that the user pastes into a shell. */
+extern HaPath ha_path_quoted(const char *word);
+
 #endif

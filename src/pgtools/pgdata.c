@@ -118,6 +118,17 @@ ha_pgdata_programs_major(const char *programs, int *major, HaFault *fault)
 	return major_known(*major, path, fault);
 }
 
+HaPath
+ha_pgdata_directory(const char *programs, const char *option)
+{
+	HaPath program = ha_path("%s/pg_config", programs);
+	const char *const argv[] = {program.text, option, NULL};
+	char line[HA_PGDATA_VALUE_SIZE] = "";
+	const HaProcessJob job = {.argv = argv, .limit_us = ASK_LIMIT_US, .line = keep_line, .self = line};
+
+	return ha_path("%s", ha_process_run(&job, &(HaProcessEnd){0}) ? line : "");
+}
+
 /* ---- The control file ---- */
 
 /* Lines that are wanted, and the bit that says that one was there. */

@@ -12,6 +12,7 @@
 
 #include "common/pure/types.h"
 #include "common/fault.h"
+#include "common/path.h"
 
 #define HA_PGDATA_VALUE_SIZE 1024
 #define HA_PGDATA_SIGNAL_STANDBY "standby.signal"
@@ -26,6 +27,9 @@ extern bool ha_pgdata_find_programs(const char *wanted, char programs[PATH_MAX],
 
 /* Major version of the programs, 15 to 19 (others are refused). */
 extern bool ha_pgdata_programs_major(const char *programs, int *major, HaFault *fault);
+
+/* Returns what pg_config prints for an option such as --pkglibdir, or an empty text if it is not installed. */
+extern HaPath ha_pgdata_directory(const char *programs, const char *option);
 
 /* ---- The control file ---- */
 

@@ -11,6 +11,7 @@
 
 #include "common/path.h"
 #include "pgtools/member_query.h"
+#include "pgtools/pure/saved_config.h"
 #include "settings/bring.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"
@@ -389,6 +390,10 @@ write_files(const HaShown *shown, const char *directory, HaTeller teller, HaFaul
 bool
 ha_bring_into_copy(HaShown *shown, const HaLocal *local, const char *config, HaTeller teller, HaFault *fault)
 {
+	if (strstr(shown->places, "unsaved") != NULL)
+		teller.tell(teller.self,
+					"NOT copied: the settings of the leader's files *" HA_SAVED_UNSAVED_ENDING
+					"; include such a file here too, and compare with pg_haops config diff");
 	for (int file = 0; file < HA_SHOWN_COUNT; file++)
 	{
 		if (config != NULL || !came_along(shown, file, local->data))

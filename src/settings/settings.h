@@ -60,9 +60,6 @@ extern bool ha_settings_drop_copied(const HaLocal *local, HaTeller teller, HaFau
 /* For a copy that has the leader's postgresql.conf: takes out the paths of the leader's own files. */
 extern bool ha_settings_drop_paths(const HaLocal *local, HaFault *fault);
 
-/* A base backup has the hooks of its origin, which may move that one's addresses. Each must be given anew, or go. */
-extern bool ha_settings_check_hooks(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *fault);
-
 /*
  * The settings on the command line of the last start, as lines of a configuration file; without those that say where
  * the files are. PostgreSQL notes its arguments in postmaster.opts, each in double quotes.
@@ -155,22 +152,5 @@ extern bool ha_settings_valid(const char *setting, HaFault *fault);
 	"host replication " HA_SETTINGS_ROLES " all reject\n" \
 	"host all " HA_SETTINGS_ROLES " all reject\n" \
 	"local all,replication " HA_SETTINGS_ROLES " reject\n"
-
-/* What silences a base backup of a member, in its postgresql.auto.conf (settings/server/copy.h). */
-#define HA_SETTINGS_NO_ARCHIVE "archive_mode = 'off'"
-#define HA_SETTINGS_NO_MONITOR "pg_haops.monitor = 'off'"
-#define HA_SETTINGS_NO_SUBSCRIBER "max_logical_replication_workers = '0'" /* it would take the cluster's changes */
-
-/* Does a server archive, and may it subscribe? */
-#define HA_SETTINGS_DOES_SQL \
-	"SELECT current_setting('archive_mode') <> 'off', current_setting('max_logical_replication_workers') <> '0'," \
-	" current_setting('max_worker_processes')"
-
-/* Turns its subscriptions off; and its archiving, if it has any. */
-extern bool ha_settings_silence(const HaLocal *local, bool *archived, HaFault *fault);
-
-/* Takes that out, for a member, as far as its leader does these things: a cluster that was made of a copy must still
- * not. */
-extern bool ha_settings_end_silence(const HaLocal *local, bool archives, bool subscribes, HaFault *fault);
 
 #endif

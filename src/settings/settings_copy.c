@@ -94,34 +94,6 @@ ha_settings_drop_paths(const HaLocal *local, HaFault *fault)
 		ha_bring_check(&places, fault);
 }
 
-bool
-ha_settings_check_hooks(const HaLocal *local, const HaSettingsWishes *wishes, HaFault *fault)
-{
-	static const char *const hooks[] = {"opening", "promote", "fence", "unfence", "demote", "rejoin", "leader_change"};
-	char *altered = read_conf(local->data, AUTO_CONF);
-	bool is_copy = altered != NULL &&
-		(strstr(altered, HA_SETTINGS_NO_MONITOR) || strstr(altered, HA_SETTINGS_NO_ARCHIVE));
-	bool ok = true;
-
-	for (size_t i = 0; is_copy && ok && i < sizeof(hooks) / sizeof(hooks[0]); i++)
-	{
-		HaPath name = ha_path("pg_haops.on_%s", hooks[i]);
-		HaSpan span = {name.text, (int) strlen(name.text)};
-		char value[HA_PGDATA_VALUE_SIZE];
-		HaFault unset;
-
-		ok = !ha_pgdata_setting(local->programs, local->config, name.text, value, &unset) || value[0] == '\0';
-		for (int j = 0; !ok && j < wishes->setting_count; j++)
-			ok = strncmp(wishes->setting[j], name.text, strlen(name.text)) == 0 &&
-				ha_conf_find(altered, span).length == 0;
-		if (!ok)
-			ha_fault(fault, "remove the hook from the configuration files; to run it here, pass it with --set",
-					 "this data directory is a copy of a member, and still has that member's hook %s", name.text);
-	}
-	free(altered);
-	return ok;
-}
-
 /* Debian keeps postgresql.conf where every account can read it. */
 static void
 tell_public(const HaLocal *local, const HaSettingsWishes *wishes, HaTeller teller)

@@ -228,8 +228,7 @@ drop_altered(const char *path, HaFault *fault)
 	{
 		HaPath name = ha_path("%.*s", ha_conf_name(line).length, ha_conf_name(line).at);
 
-		if (strncmp(name.text, "pg_haops.", 9) == 0 &&
-			strncmp(line.at, HA_SETTINGS_NO_MONITOR, strlen(HA_SETTINGS_NO_MONITOR)) != 0)
+		if (strncmp(name.text, "pg_haops.", 9) == 0 && !ha_conf_equals(line, "pg_haops.monitor = off"))
 			ok = ha_conffile_unset(path, (const char *[]){name.text, NULL}, &count, fault);
 	}
 	free(text);
@@ -279,47 +278,4 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 	return ok && drop_targets(local, fault) && ha_conffile_unset(altered.text, libraries, &count, fault) &&
 		(!archives || ha_conffile_unset(altered.text, archiving, &count, fault)) && drop_altered(altered.text, fault) &&
 		drop_altered(ha_path("%s/" HA_LOCAL_PRIVATE, local->config).text, fault);
-}
-
-/* Only that line: an earlier one of the same name is the DBA's, and counts again. */
-static void
-cut_line(char *text, const char *line)
-{
-	char *at = strstr(text, line);
-	const char *rest = at + strcspn(at, "\n");
-
-	rest += *rest == '\n';
-	memmove(at, rest, strlen(rest) + 1);
-}
-
-bool
-ha_settings_end_silence(const HaLocal *local, bool archives, bool subscribes, HaFault *fault)
-{
-	static const char *const lines[] = {HA_SETTINGS_NO_MONITOR, HA_SETTINGS_NO_ARCHIVE, HA_SETTINGS_NO_SUBSCRIBER};
-	HaPath path = ha_path("%s/postgresql.auto.conf", local->data);
-	char *text = ha_files_read(path.text, CONF_BYTES_MAX, NULL);
-	size_t length = text != NULL ? strlen(text) : 0;
-	bool ok;
-	/* Without the last of these lines, the one on archiving is the DBA's. */
-	const bool ends[] = {true, archives && text != NULL && strstr(text, HA_SETTINGS_NO_SUBSCRIBER) != NULL, subscribes};
-
-	for (int i = 0; text != NULL && i < 3; i++)
-	{
-		if (ends[i] && strstr(text, lines[i]) != NULL)
-			cut_line(text, lines[i]);
-	}
-	ok = text == NULL || strlen(text) == length || ha_files_edit(path.text, text, strlen(text)) ||
-		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
-	free(text);
-	return ok;
-}
-
-bool
-ha_settings_silence(const HaLocal *local, bool *archived, HaFault *fault)
-{
-	HaPath path = ha_path("%s/postgresql.auto.conf", local->data);
-
-	*archived = !has_value(local, "archive_mode", "off");
-	return ha_conffile_keep_line(path.text, HA_SETTINGS_NO_SUBSCRIBER, fault) &&
-		(!*archived || ha_conffile_keep_line(path.text, HA_SETTINGS_NO_ARCHIVE, fault));
 }

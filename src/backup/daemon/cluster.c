@@ -137,7 +137,7 @@ learn_settings(const HaBackupServer *server, HaBackupMember member, HaFault *fau
 	static const char sql[] = "SELECT " HA_BACKUP_IDENTITY_SQL
 							  ", current_setting('pg_haops.database'), " HA_BACKUP_DIGEST_SQL
 							  ", current_setting('summarize_wal', true)::boolean, current_setting('" HA_LOGIN_FORMATS
-							  "', true)"
+							  "', true), current_setting('pg_haops.shown_recovery', true)"
 							  " FROM pg_control_system()";
 	HaBackupBoard *board = server->board;
 	PGresult *result = ha_pgconn_query(ha_backup_target(server, member, HA_LOGIN_DATABASE), HA_SQL(sql), fault);
@@ -154,6 +154,7 @@ learn_settings(const HaBackupServer *server, HaBackupMember member, HaFault *fau
 	{
 		snprintf(board->database, sizeof(board->database), "%s", ha_pgconn_text(result, 0, 2));
 		snprintf(board->tablespaces, sizeof(board->tablespaces), "%s", ha_pgconn_text(result, 0, 3));
+		board->recovered_tli = (HaTli) strtoul(ha_pgconn_text(result, 0, 6), NULL, 10);
 		board->summarizes = ha_pgconn_is_true(result, 0, 4);
 		snprintf(formats, sizeof(formats), "%s", ha_pgconn_text(result, 0, 5));
 	}

@@ -3,7 +3,7 @@
  *
  * pgBackRest archives WAL to all repositories, but backs up and expires one at a time. The scheduler does this work
  * between its other jobs, because pgBackRest allows one backup for each stanza. These repositories get scheduled
- * backups only, so no problem in them can cause a series of full backups that expires their history.
+ * backups and drills only, so no problem in them can cause a series of full backups that expires their history.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -129,15 +129,55 @@ keep_schedule(const HaBackupServer *server, int repo, json_t *entry, HaUs *pause
 	return *pause_us > 0 || back_up(server, &repository, full_us > now_us, entry, fault);
 }
 
+/*
+ * The other repositories share one drill in each period of --drill-every, so they take turns. A failure stands until a
+ * drill of a later backup has passed.
+ */
+static bool
+keep_drills(const HaBackupServer *server, int repo, json_t *entry, size_t others, HaFault *fault)
+{
+	const HaBackupOrder *order = server->order;
+	int64_t drilled_us = ha_json_time(entry, "drilled");
+	int64_t backup_us = ha_json_inner_number(json_object_get(entry, "newest"), "timestamp", "start") * HA_SECOND_US;
+	int64_t now_us = ha_clock_wall_us();
+	HaRepository repository = server->repository;
+	bool has_failed = ha_json_text(entry, "drill_failure")[0] != '\0';
+
+	repository.stanza.repo = repo;
+	repository.listed_only = false;
+	if (order->drill_every_us == 0)
+		return true;
+	if ((has_failed && backup_us > drilled_us) ||
+		ha_backup_due_us(order, drilled_us, order->drill_every_us * (HaUs) others, now_us) <= now_us)
+	{
+		json_t *note = ha_drill_run(&(HaDrill){&repository, order->drill_directory, order->preload, NULL});
+		bool was_tried = strcmp(ha_json_text(note, "verdict"), "not_tried") != 0;
+
+		ha_fault(fault, NULL, "could not run a restore drill of repo%d: %s", repo, ha_json_text(note, "reason"));
+		if (was_tried)
+		{
+			ha_json_set_time(entry, "drilled", now_us);
+			ha_json_set_text(entry, "drill_failure", ha_json_text(note, "reason"));
+		}
+		json_decref(note);
+		if (!was_tried)
+			return false;
+	}
+	return ha_json_text(entry, "drill_failure")[0] == '\0' ||
+		ha_fault(fault, NULL, "the restore drill of repo%d failed: %s", repo, ha_json_text(entry, "drill_failure"));
+}
+
 static void
-visit(const HaBackupServer *server, int repo, OtherRepository *other, json_t *entry)
+visit(const HaBackupServer *server, int repo, OtherRepository *other, json_t *entry, size_t others)
 {
 	HaUs report_us = server->order->report_every_us;
 	HaUs began_us = ha_clock_now().mono_us;
 	int64_t started_us = ha_clock_wall_us();
 	HaFault fault = {.text = ""};
 	HaUs pause_us = 0;
-	bool ok = keep_schedule(server, repo, entry, &pause_us, &fault);
+	bool ok = (keep_schedule(server, repo, entry, &pause_us, &fault) ||
+			   ha_fault_prefix(&fault, "could not back up to repo%d: ", repo)) &&
+		keep_drills(server, repo, entry, others, &fault);
 
 	if (!ok && ha_process_interrupted())
 		return;
@@ -148,7 +188,6 @@ visit(const HaBackupServer *server, int repo, OtherRepository *other, json_t *en
 	}
 	else
 	{
-		ha_fault_prefix(&fault, "could not back up to repo%d: ", repo);
 		fault.hint[0] = '\0'; /* The hints are for a person who has chosen this repository. */
 		other->retry_us = shorter(other->retry_us != 0 ? 2 * other->retry_us : FIRST_PAUSE_REPORTS * report_us,
 								  RETRY_MAX_REPORTS * report_us);
@@ -242,7 +281,7 @@ ha_backup_serve_other_repositories(const HaBackupServer *server)
 	}
 	if (!discovered || next == 0 || others[next].visit_us > now_us)
 		return false;
-	visit(server, next, &others[next], json_object_get(known, ha_path("%d", next).text));
+	visit(server, next, &others[next], json_object_get(known, ha_path("%d", next).text), json_object_size(known));
 	store(server, known);
 	return true;
 }

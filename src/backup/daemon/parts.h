@@ -55,6 +55,7 @@ typedef struct HaBackupBoard
 	char database[64]; /* that has the extension */
 	char tablespaces[40];
 	bool summarizes;
+	HaTli recovered_tli;  /* The cluster was recovered from a backup on this timeline; 0 = it was not. */
 	atomic_uint requests; /* the scheduler takes them */
 
 	/* By the scheduler */

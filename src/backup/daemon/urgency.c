@@ -9,6 +9,7 @@
 #define NOTE "remedies"
 
 static const HaUrgency no_backup = {"no_backup", "there is no usable full backup"};
+static const HaUrgency recovered = {"recovered", "the cluster was recovered after the newest backup"};
 static const HaUrgency damaged = {"damaged", "the newest backup is damaged"};
 static const HaUrgency tablespaces_changed = {"tablespaces", "the tablespaces have changed"};
 static const HaUrgency drill_blocked =
@@ -26,6 +27,8 @@ ha_backup_urgency(const HaBackupServer *server, const HaCatalog *catalog)
 
 	if (newest == NULL || ha_catalog_newest(catalog, true) == NULL)
 		return &no_backup;
+	if (newest->tli < server->board->recovered_tli)
+		return &recovered;
 	for (const HaBackup *later = newest; later < catalog->backup + catalog->count; later++)
 	{
 		if (later->state == HA_BACKUP_DAMAGED)

@@ -201,6 +201,18 @@ ha_pgbackrest_choose_timeline(const HaRepository *repository, json_t *listing, H
 }
 
 HaTli
+ha_pgbackrest_next_abandoned(const HaRepository *repository, const json_t *listing, const HaLine *line)
+{
+	for (HaTli tli = repository->timeline + 1; tli <= timeline_in(listing, "highest_timeline"); tli++)
+	{
+		if (lists(listing, "segments", tli) && !holds_everything(repository, listing, line, tli, UINT32_MAX) &&
+			last_successor(repository, listing, tli, UINT32_MAX) == tli)
+			return tli;
+	}
+	return 0;
+}
+
+HaTli
 ha_pgbackrest_noted_timeline(const HaRepository *repository)
 {
 	json_t *note = ha_repository_note(repository, NOTE);

@@ -8,6 +8,7 @@
 #ifndef HA_BACKUP_PGBACKREST_TIMELINE_H
 #define HA_BACKUP_PGBACKREST_TIMELINE_H
 
+#include "backup/pure/windows.h"
 #include "backup/repository.h"
 
 /*
@@ -15,6 +16,12 @@
  * than one history and repository->timeline does not choose.
  */
 extern bool ha_pgbackrest_choose_timeline(const HaRepository *repository, json_t *listing, HaFault *fault);
+
+/*
+ * Returns the next timeline after repository->timeline in which a history ends that `line` does not hold, or 0. A
+ * recovery to an earlier time leaves such a history, and so does a restored copy that archives.
+ */
+extern HaTli ha_pgbackrest_next_abandoned(const HaRepository *repository, const json_t *listing, const HaLine *line);
 
 /* The leader's timeline, as it was last noted; 0 = it never was. */
 extern HaTli ha_pgbackrest_noted_timeline(const HaRepository *repository);

@@ -5,6 +5,12 @@
 
 #include "backup/pure/table_name.h"
 
+static char
+lower(char c)
+{
+	return (char) (c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+}
+
 /* Returns what follows the identifier, or NULL if there is none. */
 static const char *
 read_identifier(const char *at, char identifier[HA_IDENTIFIER_SIZE])
@@ -17,7 +23,7 @@ read_identifier(const char *at, char identifier[HA_IDENTIFIER_SIZE])
 		if (quoted ? at[0] == '"' && at[1] != '"' : strchr(".\" ", *at) != NULL)
 			break;
 		at += quoted && *at == '"';
-		identifier[length++] = (char) (!quoted && *at >= 'A' && *at <= 'Z' ? *at - 'A' + 'a' : *at);
+		identifier[length++] = (char) (quoted ? *at : lower(*at));
 	}
 	identifier[length] = '\0';
 	return length == 0 || (quoted && *at != '"') ? NULL : at + quoted;
@@ -42,6 +48,23 @@ ha_table_name_matches(const HaTableName *wanted, const HaTableName *name)
 {
 	return strcmp(wanted->table, name->table) == 0 &&
 		(wanted->schema[0] == '\0' || strcmp(wanted->schema, name->schema) == 0);
+}
+
+bool
+ha_table_name_resembles(const char *text, const char *table)
+{
+	size_t given = strlen(text);
+	size_t left = strlen(table);
+
+	for (;; given--, left--)
+	{
+		while (given > 0 && strchr("\"'`", text[given - 1]) != NULL)
+			given--;
+		while (left > 0 && strchr("\"'`", table[left - 1]) != NULL)
+			left--;
+		if (left == 0 || given == 0 || lower(text[given - 1]) != lower(table[left - 1]))
+			return left == 0 && (given == 0 || text[given - 1] == '.');
+	}
 }
 
 static void

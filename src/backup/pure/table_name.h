@@ -20,6 +20,9 @@ extern bool ha_table_name_parse(const char *text, HaTableName *name);
 /* A wanted name without a schema matches the table in any schema. */
 extern bool ha_table_name_matches(const HaTableName *wanted, const HaTableName *name);
 
+/* Tells whether the text ends with the table's name, apart from quotes and the case of ASCII letters. */
+extern bool ha_table_name_resembles(const char *text, const char *table);
+
 /* Adds the name for a message, with control characters escaped. */
 extern void ha_table_name_add(HaText *text, const HaTableName *name);
 

@@ -118,7 +118,8 @@ BEGIN
 	UPDATE haops_internal.backup_server SET requests = array_remove(requests, kind) || kind;
 	IF NOT FOUND THEN
 		RAISE EXCEPTION 'this cluster has no backup server'
-			USING ERRCODE = 'object_not_in_prerequisite_state', HINT = 'Start one with "pg_haops backup-server".';
+			USING ERRCODE = 'object_not_in_prerequisite_state', HINT = 'Start one with "pg_haops backup-server". '
+				'A server without a cluster needs "pg_haops create --restart" first.';
 	END IF;
 	RETURN format('request queued; the backup server will receive it with its next report: see haops.%s',
 		CASE kind WHEN 'drill' THEN 'drills' ELSE 'backups' END);

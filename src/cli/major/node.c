@@ -198,9 +198,9 @@ ha_major_tell_rest(HaMajor *major)
 		printf("commits wait for only %d of the %u standbys that you asked for\n", following, config->k_wanted);
 	if (left > 1 || ways_back == 0)
 		printf("next, on %s: pg_haops upgrade --major %s\n", left > 1 ? "one of these nodes at a time" : "that node",
-			   ha_command_quoted(major->programs.text).text);
+			   ha_path_quoted(major->programs.text).text);
 	else
 		printf("that node is your way back; when you have tested the new version, run one of these commands there:\n"
 			   "    pg_haops upgrade --major %s --finish\n    pg_haops upgrade --go-back\n",
-			   ha_command_quoted(major->programs.text).text);
+			   ha_path_quoted(major->programs.text).text);
 }

@@ -47,26 +47,12 @@ make_account(const char *user, HaFault *fault)
 	return NULL;
 }
 
-/* An empty directory of root's, such as a new mount point, is handed over too. */
 bool
 ha_program_make_directory(const HaUnit *unit, const char *directory, HaFault *fault)
 {
 	const struct passwd *account = make_account(unit->user, fault);
-	HaPath parent = ha_path("%s", directory);
-	struct stat about;
-	mode_t mask;
-	bool ok;
 
-	if (account == NULL)
-		return false;
-	if (lstat(directory, &about) == 0 && !(S_ISDIR(about.st_mode) && about.st_uid == 0 && ha_files_is_empty(directory)))
-		return true;
-	*strrchr(parent.text, '/') = '\0';
-	mask = umask(022);
-	ok = (parent.text[0] == '\0' || ha_files_make_directory(parent.text, 0755)) &&
-		(mkdir(directory, 0700) == 0 || errno == EEXIST) && lchown(directory, account->pw_uid, account->pw_gid) == 0;
-	umask(mask);
-	return ok || ha_fault(fault, NULL, "could not create \"%s\": %s", directory, strerror(errno));
+	return account != NULL && ha_machine_hand_over(directory, account, fault);
 }
 
 static bool

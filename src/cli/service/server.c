@@ -361,7 +361,7 @@ ha_server_remove(HaFault *fault)
 	if (root_socket < 0)
 	{
 		printf("to remove \"%s\", run as root: pg_haops service --remove -D %s\n", own.file.text,
-			   ha_command_quoted(own.directory.text).text);
+			   ha_path_quoted(own.directory.text).text);
 		return true;
 	}
 	if (!request(&(Order){REMOVE}, fault))
@@ -385,7 +385,7 @@ ha_server_tell_unmanaged(const HaLocal *local)
 		ha_command_say(
 			"no service manager will restart the running server after a crash%s; as root, run: pg_haops service -D "
 			"%s --restart",
-			unit.name[0] != '\0' ? "" : " or a reboot", ha_command_quoted(local->data).text);
+			unit.name[0] != '\0' ? "" : " or a reboot", ha_path_quoted(local->data).text);
 	else
 		ha_command_say("systemd is not running on this machine; make sure that another service manager restarts "
 					   "this server after a crash or a reboot");

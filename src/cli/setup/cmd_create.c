@@ -18,6 +18,7 @@
 #include "common/path.h"
 #include "member/archived.h"
 #include "settings/bring.h"
+#include "settings/quarantine.h"
 #include "settings/restored.h"
 #include "settings/settings.h"
 #include "settings/setup.h"
@@ -484,8 +485,7 @@ check_settings(Plan *plan, HaFault *fault)
 						fault)) &&
 		ha_settings_check_last_start(local, &plan->wishes, uses_files_alone(plan), fault) &&
 		ha_settings_check(local, true, fault) && (given.no_tls || ha_settings_check_tls(local, fault)) &&
-		check_losses(plan, fault) &&
-		(given.origin.is_recovered || ha_settings_check_hooks(local, &plan->wishes, fault)) &&
+		check_losses(plan, fault) && (given.origin.is_recovered || ha_quarantine_check(local, &plan->wishes, fault)) &&
 		(given.initdb || ha_settings_check_address(local, &plan->wishes, ha_command_teller(), fault));
 }
 
@@ -584,7 +584,7 @@ write_all(Plan *plan, HaFault *fault)
 		ha_pgdata_control(plan->local.programs, plan->local.data, &plan->control, fault) &&
 		ha_setup_secrets(&plan->local, &plan->key, fault) && ha_settings_hba(&plan->local, &plan->wishes, fault) &&
 		choose_sockets(plan, fault) && ha_settings_write(&plan->local, &plan->control, &plan->wishes, fault) &&
-		ha_settings_end_silence(&plan->local, false, false, fault) &&
+		ha_quarantine_found(&plan->local, &plan->wishes, given.with_etcd, fault) &&
 		ha_settings_try_start(&plan->local,
 							  given.no_tls ? "the server would not start with the settings of a member" :
 											 "the server would not start with the settings of a member, which "
@@ -641,6 +641,8 @@ convert(Plan *plan, HaFault *fault)
 	bool ok;
 
 	given.origin = ha_origin_read(local->data, given.name);
+	if (given.sync < 0 && given.origin.sync < HA_MEMBERS_MAX)
+		given.sync = given.origin.sync;
 	plan->member.flags |= given.origin.former.flags & HA_MEMBER_TAGS;
 	if (given.origin.former.priority > 0)
 		plan->member.priority = given.origin.former.priority;
@@ -737,7 +739,7 @@ static void
 tell_settings(const Plan *plan)
 {
 	const HaLocal *local = &plan->local;
-	char *altered = ha_files_read(ha_path("%s/postgresql.auto.conf", local->data).text, 1000000, NULL);
+	HaPath off = given.origin.is_recovered ? (HaPath){""} : ha_quarantine_describe(local->data);
 	long limit_mb;
 	HaFault ignored;
 
@@ -750,18 +752,13 @@ tell_settings(const Plan *plan)
 		ha_command_say("max_slot_wal_keep_size is now %ld MB: any replication slot that falls further behind is "
 					   "invalidated, including your own slots",
 					   limit_mb);
-	if (altered != NULL && !given.origin.is_recovered && strstr(altered, HA_SETTINGS_NO_ARCHIVE) != NULL)
-		ha_command_say("archive_mode is off in postgresql.auto.conf, as in every copy of a member; configure a "
-					   "separate archive for this cluster (archive_command or pg_haops.archive_command, and "
-					   "restore_command) before you turn archive_mode on");
-	if (altered != NULL && strstr(altered, HA_SETTINGS_NO_SUBSCRIBER) != NULL)
-		ha_command_say("subscriptions are disabled in postgresql.auto.conf; to enable them, run ALTER SYSTEM RESET "
-					   "max_logical_replication_workers, and restart the server");
+	if (off.text[0] != '\0')
+		ha_command_say("postgresql.auto.conf turns these off, as in every copy of a member: %s; " HA_QUARANTINE_ADVICE,
+					   off.text);
 	if (given.sync > 0 && (plan->standbys.count > 0 || given.origin.is_restored))
 		ha_command_say("commits are not synchronous until the first standby has joined");
 	if (count_unlogged(local->data, false) > 0)
 		ha_command_say(HA_UNLOGGED_WARNING);
-	free(altered);
 }
 
 static HaExit

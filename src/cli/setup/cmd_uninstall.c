@@ -20,6 +20,7 @@
 #include "member/archived.h"
 #include "rejoin/marker.h"
 #include "settings/settings.h"
+#include "settings/quarantine.h"
 #include "settings/setup.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"
@@ -199,6 +200,7 @@ static bool
 remove_history_and_saved_config(const HaLocal *local)
 {
 	return ha_files_remove_tree(ha_path("%s/" HA_ACTIVITY_DIRECTORY, local->data).text) &&
+		ha_files_remove(local->data, HA_SAVED_MISSING_FILE) &&
 		ha_files_remove_tree(ha_path("%s/" HA_SAVED_FILE, local->data).text);
 }
 
@@ -217,15 +219,11 @@ remove_folder(const HaLocal *local)
 static bool
 leave_archive(const HaLocal *local, HaFault *fault)
 {
-	bool archived;
-
-	if (!ha_settings_silence(local, &archived, fault))
+	if (!ha_quarantine_begin(local, false, fault))
 		return false;
-	if (archived)
-		printf("archive_mode is now off, to protect the cluster's archive; when this server is the\n"
-			   "only primary, run ALTER SYSTEM SET archive_mode = on, and restart the server\n");
-	printf("subscriptions are disabled, to protect the cluster's slots; when this server is the\n"
-		   "only primary, run ALTER SYSTEM RESET max_logical_replication_workers, and restart the server\n");
+	printf("to protect the cluster, these are now off: %s;\n"
+		   "when this server is the only primary, remove their lines from postgresql.auto.conf, and restart it\n",
+		   ha_quarantine_describe(local->data).text);
 	return true;
 }
 

@@ -18,6 +18,7 @@
 #include "member/archived.h"
 #include "rejoin/clone/clone_source.h"
 #include "rejoin/clone/places.h"
+#include "settings/quarantine.h"
 #include "settings/setup.h"
 #include "settings/sockets.h"
 #include "rejoin/clone/suitable.h"
@@ -301,14 +302,26 @@ clone_job(HaJoin *join)
 static bool
 note_leaders_duties(HaJoin *join, const HaClone *clone, HaFault *fault)
 {
-	PGresult *result = ha_pgconn_query(ha_member_target(clone->key, clone->leader), HA_SQL(HA_SETTINGS_DOES_SQL),
-									   fault);
+	static const char sql[] =
+		"SELECT current_setting('archive_mode') <> 'off', current_setting('max_worker_processes')";
+	PGresult *result = ha_pgconn_query(ha_member_target(clone->key, clone->leader), HA_SQL(sql), fault);
 	bool ok = result != NULL;
 
 	join->leader_archives = ha_pgconn_is_true(result, 0, 0);
-	join->leader_subscribes = ha_pgconn_is_true(result, 0, 1);
-	join->wishes.leaders_workers = strtol(ha_pgconn_text(result, 0, 2), NULL, 10);
+	join->wishes.leaders_workers = strtol(ha_pgconn_text(result, 0, 1), NULL, 10);
 	PQclear(result);
+	return ok;
+}
+
+static bool
+end_quarantine(const HaJoin *join, HaFault *fault)
+{
+	HaShown shown;
+	bool ok = ha_bring_read(&join->contact.key, ha_config_member(&join->leader.config, join->leader.id), true, &shown,
+							fault) &&
+		ha_quarantine_follow(&join->local, shown.text[HA_SHOWN_SETTINGS], fault);
+
+	ha_bring_free(&shown);
 	return ok;
 }
 
@@ -616,9 +629,7 @@ write_all(HaJoin *join, HaFault *fault)
 		ha_alike_channels(&alike, fault) && choose_sockets(join, fault) &&
 		(join->given->adopt || ha_alike_sockets(&alike, &join->shown, &join->wishes, fault)) &&
 		ha_settings_write(&join->local, &join->control, &join->wishes, fault) &&
-		(join->given->adopt || drop_addresses(join, fault)) &&
-		(!join->given->adopt ||
-		 ha_settings_end_silence(&join->local, join->leader_archives, join->leader_subscribes, fault)) &&
+		(join->given->adopt || drop_addresses(join, fault)) && (!join->given->adopt || end_quarantine(join, fault)) &&
 		(join->delay_ms == 0 || copy_cluster_settings(join, fault));
 	ha_settings_tell_overridden(&join->local, &join->wishes, ha_command_teller());
 	if (ok && join->given->adopt)

@@ -60,7 +60,6 @@ typedef struct HaJoin
 	bool added;
 	char cluster[HA_NAME_SIZE]; /* its name */
 	bool leader_archives;
-	bool leader_subscribes;
 	HaClone copy; /* the one that was made */
 	bool existed; /* the directory, empty, before it */
 	bool copied;

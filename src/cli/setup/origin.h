@@ -14,14 +14,16 @@ typedef struct HaOrigin
 {
 	bool is_restored;  /* The configuration comes from another machine. */
 	bool is_recovered; /* The cluster replaces a lost one. */
+	long sync;		   /* Commits waited for so many standbys. It is -1 if that is not known. */
 	uint8_t lineage[HA_SAVED_LINEAGE_BYTES];
 	size_t lineage_bytes;
 	HaMember former; /* This member of the lost cluster had the same name. It is zero if there was none. */
 } HaOrigin;
 
-extern bool ha_origin_write(const char *data, bool is_recovered, HaFault *fault);
+/* A recovery also notes what protected the lost cluster (settings/server/protection.h). */
+extern bool ha_origin_write(const char *data, bool is_recovered, bool had_backup_server, HaFault *fault);
 
-/* Returns zeros for a directory that no restore has made. `name` is the new member's. */
+/* Returns zeros, and a sync of -1, if no restore has made the directory. `name` is the new member's. */
 extern HaOrigin ha_origin_read(const char *data, const char *name);
 
 extern void ha_origin_remove(const char *data);

@@ -43,7 +43,7 @@ program(void)
 
 	return realpath("/proc/self/exe", path.text) == NULL || strcmp(path.text, "/usr/bin/pg_haops") == 0 ?
 		ha_path("pg_haops") :
-		ha_command_quoted(path.text);
+		ha_path_quoted(path.text);
 }
 
 void
@@ -51,9 +51,9 @@ ha_standbys_tell_commands(const HaStandbys *standbys, const HaLocal *local, cons
 						  bool as_service)
 {
 	HaPath host = ha_path(strchr(first->peer_host, ':') != NULL ? "[%s]" : "%s", first->peer_host);
-	HaPath through = ha_command_quoted(
+	HaPath through = ha_path_quoted(
 		first->peer_port == HA_DEFAULTS_PEER_PORT ? host.text : ha_path("%s:%u", host.text, first->peer_port).text);
-	HaPath data = ha_machine_log() != NULL ? (HaPath){""} : ha_path(" -D %s", ha_command_quoted(local->data).text);
+	HaPath data = ha_machine_log() != NULL ? (HaPath){""} : ha_path(" -D %s", ha_path_quoted(local->data).text);
 	const char *sudo = as_service ? "sudo " : "";
 	const char *service = as_service ? " --service" : "";
 

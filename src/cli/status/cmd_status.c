@@ -105,7 +105,7 @@ ask(HaReach *reach, HaStatusView *view, HaFault *fault)
 		ask_everybody(reach, view);
 	judge(view);
 	view->event_count = 0;
-	if (view->asked_answers && (given.events || !view->well))
+	if (view->asked_answers)
 		(void) ha_contact_events(&reach->contact, &reach->contact.address[0], view->event, &view->event_count,
 								 reach->limit_us, &ignored);
 	return true;

@@ -223,6 +223,7 @@ install_service(void)
 int
 ha_cmd_backup_server(int argc, char **argv)
 {
+	const char **paths[] = {&order.directory, &order.key_file, &order.programs, &order.stanza.config, NULL};
 	HaTeller teller = {log_line, NULL};
 	HaFault fault = {.text = ""};
 	HaExit code;
@@ -240,7 +241,8 @@ ha_cmd_backup_server(int argc, char **argv)
 							  "pg_haops service --remove") :
 			install_service();
 	ha_process_catch_signals();
-	if (!(given.remove ? ha_backup_remove : ha_backup_run)(&order, teller, &fault))
+	if (!ha_machine_become_owner_of(paths, false, &fault) ||
+		!(given.remove ? ha_backup_remove : ha_backup_run)(&order, teller, &fault))
 		return ha_command_fail(&command, &fault);
 	if (given.remove)
 		ha_command_say("the cluster no longer keeps WAL for this backup server; the backups were not removed");
@@ -262,6 +264,16 @@ static const HaCommand key_command = {"backup-key", "--data DIR >FILE",
 									  "control the cluster. It is valid until the next pg_haops rotate-key.",
 									  key_options, false};
 
+static bool
+is_member(const HaLocal *local, HaFault *fault)
+{
+	return ha_files_exists(local->key_file) || ha_local_is_member(local) ||
+		ha_fault(fault,
+				 "a single server can be a cluster: run pg_haops create --restart, which restarts it once; see \"A "
+				 "server without a cluster\" in docs/backup.md",
+				 "backups need a cluster, and \"%s\" is not a member of one", local->data);
+}
+
 int
 ha_cmd_backup_key(int argc, char **argv)
 {
@@ -281,7 +293,8 @@ ha_cmd_backup_key(int argc, char **argv)
 	if (fstat(STDOUT_FILENO, &output) == 0 && S_ISREG(output.st_mode))
 		(void) !fchmod(STDOUT_FILENO, 0600);
 	ok = (given.places.data == NULL ||
-		  (ha_machine_become_owner(&given.places, &fault) && ha_local_look(&local, &given.places, &fault))) &&
+		  (ha_machine_become_owner(&given.places, &fault) && ha_local_look(&local, &given.places, &fault) &&
+		   is_member(&local, &fault))) &&
 		ha_local_read_key(given.places.data == NULL ? given.places.key : local.key_file, &key, &fault) &&
 		((ha_login_backup_key(&key, text) && fputs(text, stdout) >= 0 && fflush(stdout) == 0) ||
 		 ha_fault(&fault, NULL, "could not write the key to standard output"));

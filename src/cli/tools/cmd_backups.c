@@ -12,8 +12,10 @@
 #include "backup/drop_search.h"
 #include "backup/generation.h"
 #include "backup/generation_choice.h"
+#include "backup/other_history.h"
 #include "backup/plan.h"
 #include "backup/verify.h"
+#include "cli/machine.h"
 #include "common/files.h"
 #include "common/clock.h"
 #include "common/moment.h"
@@ -106,6 +108,11 @@ show(const json_t *generation)
 		printf("  %s to %s  (%s to %s)\n", ha_moment_text(ha_json_time(row, "from_time") + HA_SECOND_US - 1).text,
 			   time_of(row, "to_time").text, ha_json_text(row, "from_lsn"), ha_json_text(row, "to_lsn"));
 		show_reason(row, "end_reason");
+	}
+	json_array_foreach(json_object_get(generation, "other_histories"), i, row)
+	{
+		printf("%s  %s\n", i == 0 ? "\nset aside after a recovery or a failover:\n" : "",
+			   ha_other_history_describe(row).text);
 	}
 	printf("\ndrills:%s\n", json_array_size(drills) == 0 ? " none" : "");
 	json_array_foreach(drills, i, row)
@@ -207,6 +214,7 @@ show_catalog(const HaCatalog *catalog, json_t *windows)
 	bool well = reaches_present(windows);
 	json_t *all = describe(catalog, windows);
 
+	json_object_set_new(all, "other_histories", ha_other_histories(catalog));
 	json_object_set_new(all, "other_generations", describe_other_generations());
 	for (int i = 0; i < catalog->count; i++)
 		well = well && catalog->backup[i].state != HA_BACKUP_DAMAGED;
@@ -268,6 +276,7 @@ typedef struct Listing
 	HaLsn late_end; /* where reading ends unless a commit before until_us comes first; 0 = the last commit was one */
 	HaLsn marked;
 	HaTableName table;
+	HaPath similar;
 	HaDropTracker tracker;
 	int printed;
 	bool has_unnamed; /* a commit has removed files, and names no table */
@@ -306,7 +315,10 @@ print_commit(Listing *listing, const HaWalRecord *record)
 
 	listing->has_unnamed |= record->removes_files && listing->tracker.committed_count == 0;
 	if (given.table != NULL && what.text[0] == '\0')
+	{
+		ha_drop_search_note_similar(&listing->tracker, given.table, &listing->similar);
 		return true;
+	}
 	if (what.text[0] == '\0')
 		what = ha_path("%s%s",
 					   drops ? "DROP DATABASE" :
@@ -344,16 +356,32 @@ list_commit(void *self, const HaWalRecord *record)
 	return wants_more(listing, record);
 }
 
+static void
+tell_other_histories(const HaCatalog *catalog, const Listing *listing)
+{
+	json_t *rows = ha_other_histories(catalog);
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(rows, i, row)
+	{
+		if (ha_json_time(row, "from_time") <= listing->until_us && ha_json_time(row, "to_time") >= listing->from_us)
+			ha_command_say("not listed, because a recovery or a failover has abandoned them: %s",
+						   ha_other_history_describe(row).text);
+	}
+	json_decref(rows);
+}
+
 static bool
 list_commits(const HaCatalog *catalog, HaFault *fault)
 {
 	static Listing listing = {.until_us = INT64_MAX};
 	HaScan scan = {.wal = &catalog->wal, .visit = list_commit, .self = &listing};
 	const HaBackup *from = NULL;
+	bool is_name = given.table == NULL || ha_drop_search_parse_name(given.table, &listing.table, &(HaFault){0});
 	bool ok;
 
 	if ((given.commits[0] != '\0' && !ha_moment_parse(given.commits, &listing.from_us, fault)) ||
-		(given.table != NULL && !ha_drop_search_parse_name(given.table, &listing.table, fault)) ||
 		(given.until != NULL && !ha_moment_parse(given.until, &listing.until_us, fault)))
 		return false;
 	for (int i = 0; i < catalog->count; i++)
@@ -373,6 +401,7 @@ list_commits(const HaCatalog *catalog, HaFault *fault)
 					   ha_moment_text(from->ended_us).text);
 	if (listing.from_us > ha_clock_wall_us())
 		ha_command_say("%s is in the future", ha_moment_text(listing.from_us).text);
+	tell_other_histories(catalog, &listing);
 	listing.until = ha_plan_horizon(catalog, from->end_lsn, listing.until_us);
 	scan.until_lsn = listing.until;
 	scan.until_us = listing.until_us;
@@ -380,6 +409,10 @@ list_commits(const HaCatalog *catalog, HaFault *fault)
 	ok = ha_scan_run(&scan, from->end_lsn - from->end_lsn % repository.segment_bytes, fault) != HA_WAL_DAMAGED;
 	if (!ha_drop_tracker_close(&listing.tracker, fault) || !ok)
 		return false;
+	if (listing.printed == 0 && listing.similar.text[0] != '\0')
+		return ha_drop_search_refuse_similar(listing.similar.text, fault);
+	if (!is_name)
+		return ha_drop_search_parse_name(given.table, &listing.table, fault);
 	if (given.table != NULL && listing.printed == 0)
 		ha_command_say("no DROP or TRUNCATE of this table was found%s",
 					   listing.has_unnamed ? "; " HA_DROP_SEARCH_UNNAMED : "");
@@ -405,9 +438,10 @@ open_repository(const char *to, HaFault *fault)
 {
 	HaTarget target;
 	bool has_target = to != NULL && ha_target_parse(to, &target, &(HaFault){0});
+	const char **paths[] = {&given.directory, &given.programs, &given.stanza.config, NULL};
 
-	return ha_pgbackrest_open(&repository, given.directory, &given.stanza, given.programs, ha_command_teller(),
-							  fault) &&
+	return ha_machine_become_owner_of(paths, given.stanza.name != NULL, fault) &&
+		ha_pgbackrest_open(&repository, given.directory, &given.stanza, given.programs, ha_command_teller(), fault) &&
 		ha_generation_choose(&repository, given.system_id, has_target ? &target : NULL, fault);
 }
 

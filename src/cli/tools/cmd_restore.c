@@ -11,6 +11,7 @@
 
 #include "cli/commands.h"
 #include "cli/machine.h"
+#include "backup/other_history.h"
 #include "cli/reach.h"
 #include "backup/drop_search.h"
 #include "backup/generation_choice.h"
@@ -19,11 +20,13 @@
 #include "cli/tools/restore_cluster.h"
 #include "cli/tools/restore_remote.h"
 #include "backup/restore.h"
+#include "cli/tools/restore_volumes.h"
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/moment.h"
 #include "common/private.h"
 #include "cli/tools/stanza_options.h"
+#include "settings/quarantine.h"
 
 /* Bytes a second, until a drill has measured them. */
 #define COPY_RATE 150e6
@@ -35,6 +38,7 @@ static struct
 	const char *to;
 	const char *data;
 	const char *tablespaces;
+	const char *wal;
 	const char *table;
 	const char *database;
 	const char *programs;
@@ -54,6 +58,8 @@ static HaTableDrop drop;
 static int scratch_lock = -1;
 static HaRestoreCluster cluster = {.vacated = {.for_restore = true, .is_of_lost_cluster = true}};
 static HaPath temporary_repository;
+static HaRestoreLinks links;
+static bool needs_create; /* The data is restored, but the command has failed before create. */
 
 static const HaOption options[] =
 	{{"dir", HA_OPTION_TEXT, &given.directory, "DIR",
@@ -69,6 +75,7 @@ static const HaOption options[] =
 	  "- writes the backup and its WAL as a tar archive",
 	  0, 0},
 	 {"tablespaces", HA_OPTION_TEXT, &given.tablespaces, "DIR", "directory for tablespaces (DIR.tablespaces)", 0, 0},
+	 {"wal-directory", HA_OPTION_TEXT, &given.wal, "DIR", "directory for pg_wal: new or empty", 0, 0},
 	 {"location", HA_OPTION_LIST, &given.locations, "DIR", "allow WAL replay to create a tablespace in DIR", 0, 0},
 	 {"aside", HA_OPTION_TEXT, &given.aside, "NAME", "use the WAL that was set aside in aside/NAME", 0, 0},
 	 {"dry-run", HA_OPTION_FLAG, &given.dry_run, NULL, "check the WAL and show the plan only", 0, 0},
@@ -125,10 +132,12 @@ cluster_misuse(void)
 		return "--name, --address, --peer, --cluster and options after -- require --as-cluster or --recover-cluster";
 	if (!given.recover_cluster && (cluster.replace || cluster.service || is_remote))
 		return "--replace, --service and a repository on another machine require --recover-cluster";
-	if (is_remote && (given.stanza.name != NULL || given.aside != NULL))
-		return "--stanza and --aside cannot be used with a repository on another machine";
-	if (sends_archive() && (given.aside != NULL || isatty(STDOUT_FILENO)))
-		return "--data - writes a tar archive, and cannot be used with --aside or with a terminal";
+	if (is_remote && given.stanza.name != NULL)
+		return "--stanza cannot be used with a repository on another machine";
+	if (sends_archive() && isatty(STDOUT_FILENO))
+		return "--data - writes a tar archive, and cannot be used with a terminal";
+	if (given.wal != NULL && (given.wal[0] != '/' || given.table != NULL || sends_archive()))
+		return "--wal-directory requires an absolute path, and cannot be used with --table or --data -";
 	if ((cluster.name != NULL && !ha_name_valid(cluster.name)) ||
 		(cluster.cluster != NULL && !ha_name_valid(cluster.cluster)))
 		return "--name and --cluster must have 1 to 31 letters, digits, - or _, and must not begin with -";
@@ -269,22 +278,52 @@ is_on_same_volume(const char *one, const char *other)
 		first.st_dev == second.st_dev;
 }
 
+/* `saved_config` is NULL if the file in the backup's directory counts. A table needs no server that users can start. */
+static bool
+check_machine(const char *saved_config, const char *backup, const char *programs, HaFault *fault)
+{
+	static bool has_passed = false;
+	HaPath words = {""};
+	HaSaved saved;
+
+	if (has_passed || sends_archive() || given.table != NULL || !ha_saved_read(&saved, saved_config, backup))
+		return true;
+	for (int i = 0; i < cluster.more_count; i++)
+		words = ha_path("%s %s", words.text, cluster.more[i]);
+	has_passed = ha_restore_check_machine(&saved, programs, restore.use != HA_RESTORE_COPY, words.text,
+										  ha_command_teller(), fault);
+	ha_saved_free(&saved);
+	return has_passed;
+}
+
+static bool
+check_remote_backup(const char *backup, HaFault *fault)
+{
+	char programs[PATH_MAX];
+
+	return !ha_pgdata_find_programs(given.programs, programs, &(HaFault){0}) ||
+		check_machine(NULL, backup, programs, fault);
+}
+
 /* Root becomes the server's owner here. A dry run of another machine's repository leaves given.directory NULL. */
 static bool
 prepare_machine(const HaTarget *target, HaFault *fault)
 {
 	static HaPath directory;
 	bool is_remote = given.directory != NULL && ha_remote_is_named(given.directory);
-	HaRemote remote;
+	HaRemote remote = {.system_id = given.system_id, .aside = given.aside, .check = check_remote_backup};
+	const struct passwd *owner = geteuid() == 0 ? ha_machine_owner(cluster.places.data) : NULL;
 
 	if (given.directory != NULL && !is_remote)
 	{
 		directory = ha_machine_absolute(given.directory);
 		given.directory = directory.text;
 	}
-	if (!ha_server_prepare(&cluster.places, cluster.service, fault) ||
-		(is_remote && !ha_remote_begin(&remote, given.directory, target, given.system_id, given.dry_run, fault)) ||
-		!ha_machine_become_owner(&cluster.places, fault) || !ha_restore_cluster_check(&cluster, restore.use, fault))
+	if ((owner != NULL && given.wal != NULL && !given.dry_run && !ha_machine_hand_over(given.wal, owner, fault)) ||
+		!ha_server_prepare(&cluster.places, cluster.service, fault) ||
+		(is_remote && !ha_remote_begin(&remote, given.directory, target, given.dry_run, fault)) ||
+		!ha_machine_become_owner(&cluster.places, fault) || !ha_restore_cluster_check(&cluster, restore.use, fault) ||
+		(!given.dry_run && !ha_restore_links_plan(&links, cluster.places.data, given.wal, NULL, fault)))
 		return false;
 	given.data = cluster.places.data;
 	given.programs = cluster.places.programs;
@@ -324,7 +363,10 @@ finish_recovery(HaFault *fault)
 	bool finished = ha_restore_finish(&restore, fault);
 
 	cluster.vacated = (HaVacated){0};
-	return (ha_origin_write(restore.data.text, true, finished ? fault : &(HaFault){0}) && finished) ||
+	needs_create = !(ha_origin_write(restore.data.text, true, !ha_repository_has_stanza(&repository),
+									 finished ? fault : &(HaFault){0}) &&
+					 finished && ha_restore_links_make(&links, restore.data.text, fault));
+	return !needs_create ||
 		ha_fault_prefix(fault, "the data is restored, but its configuration needs repair before pg_haops create: ");
 }
 
@@ -333,13 +375,16 @@ finish_recovery(HaFault *fault)
 static bool
 carry_out(HaPlan *plan, HaFault *fault)
 {
+	static const char *locations[HA_OPTION_LIST_MAX + 1];
+	bool has_link_map = given.recover_cluster && ha_repository_has_stanza(&repository);
 	bool existed = ha_files_exists(given.data);
 	HaUs began_us = ha_clock_now().mono_us;
 	bool ok;
 
 	restore.plan = plan;
-	restore.locations = given.locations.count < HA_OPTION_LIST_MAX ? given.locations.item : NULL;
-	if (!make_room(fault) || !claim_places(fault))
+	restore.locations = memcpy(locations, given.locations.item, sizeof(given.locations.item));
+	if (!ha_restore_links_plan(&links, given.data, given.wal, has_link_map ? &repository : NULL, fault) ||
+		!make_room(fault) || !claim_places(fault))
 		return false;
 	restore.takes_files = temporary_repository.text[0] != '\0' && !ha_repository_has_stanza(&repository) &&
 		is_on_same_volume(restore.data.text, temporary_repository.text);
@@ -352,8 +397,8 @@ carry_out(HaPlan *plan, HaFault *fault)
 	ok = ok &&
 		(given.table != NULL ?
 			 ha_restore_print_table(&restore, given.table, given.database, given.before_drop ? &drop : NULL, fault) :
-			 ha_restore_finish(&restore, fault));
-	ok = ok && (!given.as_cluster || ha_origin_write(restore.data.text, false, fault));
+			 ha_restore_finish(&restore, fault) && ha_restore_links_make(&links, restore.data.text, fault));
+	ok = ok && (!given.as_cluster || ha_origin_write(restore.data.text, false, false, fault));
 	if (!ok && fault->lasting && restore.recover_us != 0 && scratch_lock < 0)
 		ha_command_say("\"%s\" was kept for inspection, but it does not contain the requested data", restore.data.text);
 	else if (!ok || given.table != NULL)
@@ -395,9 +440,12 @@ plan_and_restore(HaCatalog *catalog, const HaTarget *target, HaFault *fault)
 	{
 		bool ok = make_plan(&plan, catalog, target, fault);
 
+		ok = (plan.damaged != NULL || ha_other_history_check(&plan, ok, target, fault)) && ok;
 		if (ok)
 			tell_plan(&plan);
 		ok = ok && check_members_lost(&plan, false, fault) &&
+			check_machine(plan.saved_config, ha_repository_path(&repository, "base/%s", plan.backup->id).text,
+						  repository.programs, fault) &&
 			(given.dry_run || (sends_archive() ? ha_remote_send : carry_out)(&plan, fault));
 		ha_plan_close(&plan);
 		if (ok || plan.damaged == NULL)
@@ -455,18 +503,38 @@ open_and_restore(HaTarget *target, HaFault *fault)
 	return ok;
 }
 
-/* Root becomes the owner of the repository if the result goes to standard output. */
+/* Root becomes the owner of the repository, and gives that account the directories that the result needs. */
 static bool
-prepare(const HaTarget *target, HaFault *fault)
+become_owner(HaFault *fault)
 {
-	bool only_prints = sends_archive() || given.table != NULL;
-	const struct passwd *owner = only_prints && geteuid() == 0 && ha_files_exists(given.directory) ?
+	const char **paths[] = {&given.directory, &given.data,			&given.tablespaces,
+							&given.programs,  &given.stanza.config, NULL};
+	bool may_be_new = given.stanza.name != NULL;
+	bool writes = given.data != NULL && !sends_archive() && !given.dry_run;
+	const struct passwd *owner = geteuid() == 0 && (may_be_new || ha_files_exists(given.directory)) ?
 		ha_machine_owner(given.directory) :
 		NULL;
 
+	if (owner != NULL && writes)
+	{
+		HaPath data = ha_machine_absolute(given.data);
+		HaPath tablespaces = given.tablespaces != NULL ? ha_machine_absolute(given.tablespaces) :
+														 ha_path("%s.tablespaces", data.text);
+
+		if (!ha_machine_lend((const char *const[]){data.text, tablespaces.text, given.wal}, owner, fault))
+			return false;
+		if (given.table == NULL)
+			ha_command_say("the restored server will belong to %s, who owns the repository", owner->pw_name);
+	}
+	return ha_machine_become_owner_of(paths, may_be_new, fault);
+}
+
+static bool
+prepare(const HaTarget *target, HaFault *fault)
+{
 	if (given.recover_cluster)
 		return prepare_machine(target, fault);
-	if (owner != NULL && !ha_machine_become(owner, fault))
+	if (!become_owner(fault))
 		return false;
 	return (given.data == NULL || sends_archive() || is_free(given.data, fault)) &&
 		ha_restore_cluster_check(&cluster, restore.use, fault);
@@ -504,11 +572,16 @@ ha_cmd_restore(int argc, char **argv)
 		code = ha_command_fail(&command, &fault);
 		ha_process_clear_interrupt();
 		ha_vacate_undo(&cluster.vacated);
+		if (needs_create)
+			ha_restore_cluster_tell_create(&cluster, &restore, &repository);
 		return code;
 	}
 	if (given.dry_run || given.table != NULL || sends_archive())
 		return HA_EXIT_OK;
 	if (!given.recover_cluster)
-		ha_command_say("\"%s\" is restored as a standalone server; it is stopped, and archive_mode is off", given.data);
+		ha_command_say("\"%s\" is restored as a standalone server; it is stopped", given.data);
+	if (restore.use == HA_RESTORE_COPY)
+		ha_command_say("to protect the original cluster, these are off: %s; " HA_QUARANTINE_ADVICE,
+					   ha_quarantine_describe(restore.data.text).text);
 	return restore.use != HA_RESTORE_COPY ? ha_restore_cluster_create(&cluster, &restore, &repository) : HA_EXIT_OK;
 }

@@ -157,26 +157,25 @@ web_address(const HaRestoreCluster *cluster, const HaSaved *saved)
 }
 
 static void
-tell_what_remains(const HaSaved *saved)
+tell_what_remains(const HaSaved *saved, const char *data)
 {
-	HaPath at_least = ha_saved_fact(saved, "at_least");
 	HaPath names = {""};
 	HaMember member;
-	bool had_etcd = false;
+	char *missing = ha_files_read(ha_path("%s/" HA_SAVED_MISSING_FILE, data).text, 1000, NULL);
 
 	for (const char *lines = saved->part[HA_SAVED_MEMBERS]; lines != NULL && ha_saved_next_member(&lines, &member);)
 	{
-		had_etcd |= (member.flags & HA_MEMBER_ARBITER) != 0;
 		if ((member.flags & HA_MEMBER_DATA) != 0)
 			names = ha_path("%s%s%s", names.text, names.text[0] != '\0' ? ", " : "", member.name);
 	}
 	if (names.text[0] != '\0')
 		ha_command_say("a node that joins under its former name (%s) gets its former priority and tags", names.text);
-	if (strtol(at_least.text, NULL, 10) > 0)
-		ha_command_say("when the standbys have joined, run: pg_haops sync %s --at-least %s",
-					   ha_saved_fact(saved, "sync").text, at_least.text);
-	if (had_etcd)
-		ha_command_say("the old cluster used etcd as its arbiter; to use it again, run pg_haops consensus etcd");
+	for (char *rest = missing, *item; (item = strsep(&rest, "\n")) != NULL;)
+	{
+		if (item[0] != '\0')
+			ha_command_say("to be set up again: %s; pg_haops status says how, until it is done", item);
+	}
+	free(missing);
 	ha_command_say("backups do not contain alert channels, logical replication slots or the scripts of hooks; "
 				   "set these up again");
 }
@@ -188,7 +187,7 @@ tell_outcome(int code, const HaRestore *restore, const Arguments *arguments)
 	HaPath words = {""};
 
 	for (int i = 0; i < arguments->count; i++)
-		words = ha_path("%s %s", words.text, ha_command_quoted(arguments->word[i]).text);
+		words = ha_path("%s %s", words.text, ha_path_quoted(arguments->word[i]).text);
 	if (code != HA_EXIT_OK && ha_files_exists(ha_path("%s/" HA_LOCAL_FOLDER, restore->data.text).text))
 		ha_command_say("the restore is complete and the cluster was created; check it with pg_haops status --data DIR");
 	else if (code != HA_EXIT_OK)
@@ -197,26 +196,24 @@ tell_outcome(int code, const HaRestore *restore, const Arguments *arguments)
 					   words.text);
 	else if (is_recovered && restore->saved.part[HA_SAVED_CLUSTER] != NULL)
 		ha_command_say("the cluster has a new key; start the backup server with a new key from pg_haops backup-key, "
-					   "and with --through; then take a backup");
+					   "and with --through; it then takes a full backup");
 	else
 		ha_command_say("the new cluster has a new key, and needs a backup server with a new directory");
 	if (code == HA_EXIT_OK && is_recovered)
-		tell_what_remains(&restore->saved);
+		tell_what_remains(&restore->saved, restore->data.text);
 }
 
-int
-ha_restore_cluster_create(const HaRestoreCluster *cluster, const HaRestore *restore, const HaRepository *repository)
+static Arguments
+arguments_of(const HaRestoreCluster *cluster, const HaRestore *restore, const HaRepository *repository)
 {
+	static HaPath old_name, web;
 	const HaSaved *saved = &restore->saved;
 	const char *members = saved->part[HA_SAVED_MEMBERS];
 	bool is_recovered = restore->use == HA_RESTORE_LOST_CLUSTER;
-	HaPath old_name = ha_saved_setting(saved, "cluster_name");
-	HaPath sync = ha_saved_fact(saved, "sync");
-	HaPath web = is_recovered ? web_address(cluster, saved) : (HaPath){""};
 	Arguments arguments = {.word = {"create"}, .count = 1};
-	Arguments copy;
-	int code;
 
+	old_name = ha_saved_setting(saved, "cluster_name");
+	web = is_recovered ? web_address(cluster, saved) : (HaPath){""};
 	add_option(&arguments, cluster, "--data", restore->data.text);
 	add_option(&arguments, cluster, "--config", restore->config);
 	add_option(&arguments, cluster, "--name", cluster->name);
@@ -227,7 +224,6 @@ ha_restore_cluster_create(const HaRestoreCluster *cluster, const HaRestore *rest
 			   cluster->cluster != NULL			? cluster->cluster :
 				   ha_name_valid(old_name.text) ? old_name.text :
 												  repository->name);
-	add_option(&arguments, cluster, "--sync", sync.text);
 	add_option(&arguments, cluster, "--web", web.text);
 	add_word(&arguments, cluster->service ? "--service" : "--start");
 	if (members != NULL && strstr(saved->part[HA_SAVED_HBA], "hostssl replication " HA_LOGIN_ROLE) == NULL &&
@@ -235,8 +231,26 @@ ha_restore_cluster_create(const HaRestoreCluster *cluster, const HaRestore *rest
 		add_word(&arguments, "--no-tls");
 	for (int i = 0; i < cluster->more_count; i++)
 		add_word(&arguments, cluster->more[i]);
-	copy = arguments; /* Reading the options can reorder them. */
-	code = (is_recovered ? ha_cmd_create_as_owner : ha_cmd_create)(copy.count, (char **) copy.word);
+	return arguments;
+}
+
+void
+ha_restore_cluster_tell_create(const HaRestoreCluster *cluster, const HaRestore *restore,
+							   const HaRepository *repository)
+{
+	Arguments arguments = arguments_of(cluster, restore, repository);
+
+	tell_outcome(HA_EXIT_FAILED, restore, &arguments);
+}
+
+int
+ha_restore_cluster_create(const HaRestoreCluster *cluster, const HaRestore *restore, const HaRepository *repository)
+{
+	Arguments arguments = arguments_of(cluster, restore, repository);
+	Arguments copy = arguments; /* Reading the options can reorder them. */
+	int code = (restore->use == HA_RESTORE_LOST_CLUSTER ? ha_cmd_create_as_owner : ha_cmd_create)(copy.count,
+																								  (char **) copy.word);
+
 	tell_outcome(code, restore, &arguments);
 	return code;
 }

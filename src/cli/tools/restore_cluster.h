@@ -36,4 +36,8 @@ extern bool ha_restore_cluster_check_lost(const HaPlan *plan, const char *data, 
 extern int
 ha_restore_cluster_create(const HaRestoreCluster *cluster, const HaRestore *restore, const HaRepository *repository);
 
+/* Prints that command instead, for a restore that has failed before it. */
+extern void ha_restore_cluster_tell_create(const HaRestoreCluster *cluster, const HaRestore *restore,
+										   const HaRepository *repository);
+
 #endif

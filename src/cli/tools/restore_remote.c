@@ -1,9 +1,11 @@
 /*
  * restore_remote.c: see restore_remote.h.
  */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <libgen.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -13,10 +15,12 @@
 
 #include "backup/verify.h"
 #include "cli/command.h"
+#include "cli/machine.h"
 #include "cli/tools/restore_remote.h"
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/moment.h"
+#include "pgtools/pure/saved_config.h"
 
 #define TURN_US (50 * HA_US_PER_MS)
 #define TELL_EVERY_US (5 * HA_SECOND_US)
@@ -48,17 +52,27 @@ start_program(const char *const *argv, int descriptor, int as)
 	_exit(NOT_INSTALLED);
 }
 
+/* A program that was built from source lies beside PostgreSQL's, and these are rarely in the PATH that ssh gives. */
+static const char finder[] = "for p in pg_haops \"$0\" /usr/lib/postgresql/*/bin/pg_haops /usr/pgsql-*/bin/pg_haops "
+							 "/usr/local/pgsql/bin/pg_haops; do command -v \"$p\" >/dev/null && exec \"$p\" \"$@\"; "
+							 "done; exit 127";
+
+static HaPath
+option(const char *name, const char *value)
+{
+	return value != NULL ? ha_path(" %s %s", name, ha_path_quoted(value).text) : (HaPath){""};
+}
+
 /* The other machine may be in another time zone, so a time gets its offset here. */
 bool
-ha_remote_begin(HaRemote *remote, const char *directory, const HaTarget *target, const char *system_id, bool dry_run,
-				HaFault *fault)
+ha_remote_begin(HaRemote *remote, const char *directory, const HaTarget *target, bool dry_run, HaFault *fault)
 {
 	const char *path = strchr(directory, '/');
 	HaPath to = ha_path("%s", target->kind == HA_TARGET_TIME ? ha_moment_exact(target->wall_us).text : target->text);
-	HaPath line = ha_path("pg_haops restore --dir %s --to %s --data -%s%s%s", ha_command_quoted(path).text,
-						  ha_command_quoted(to.text).text, dry_run ? " --dry-run" : "",
-						  system_id != NULL ? " --system-id " : "",
-						  system_id != NULL ? ha_command_quoted(system_id).text : "");
+	HaPath line = ha_path("sh -c '%s' %s restore%s%s --data -%s%s%s", finder,
+						  ha_path_quoted(ha_machine_absolute("/proc/self/exe").text).text, option("--dir", path).text,
+						  option("--to", to.text).text, dry_run ? " --dry-run" : "",
+						  option("--system-id", remote->system_id).text, option("--aside", remote->aside).text);
 	const char *const argv[] =
 		{"ssh", "-nT", "-oConnectTimeout=30", "-oServerAliveInterval=20", "--", remote->host.text, line.text, NULL};
 	int ends[2];
@@ -76,20 +90,45 @@ ha_remote_begin(HaRemote *remote, const char *directory, const HaTarget *target,
 	return true;
 }
 
+/* The sender puts the notes and the saved configuration first, and the backup's label right after them. */
+static bool
+is_worth_receiving(HaRemote *remote, const char *directory, HaFault *fault)
+{
+	glob_t label = {0};
+	bool ok = true;
+
+	if (remote->check != NULL && glob(ha_path("%s/base/*/backup_label", directory).text, 0, NULL, &label) == 0)
+	{
+		char *backup = dirname(label.gl_pathv[0]);
+		json_t *note = json_load_file(ha_path("%s/notes%s.json", directory, strrchr(backup, '/')).text, 0, NULL);
+		uint64_t bytes = (uint64_t) json_integer_value(json_object_get(note, "size_bytes"));
+
+		ok = remote->check(backup, fault) &&
+			(bytes <= remote->space ||
+			 ha_fault(fault, NULL, "not enough disk space in \"%s\": %s required, %s free", directory,
+					  ha_moment_size(bytes).text, ha_moment_size(remote->space).text));
+		remote->check = NULL;
+		json_decref(note);
+	}
+	globfree(&label);
+	return ok;
+}
+
 /* Returns the exit code, or -1. A lost connection ends ssh by its keepalives, and tar with it. */
 static int
-await_program(pid_t pid, const char *directory)
+await_program(pid_t pid, HaRemote *remote, const char *directory, HaFault *fault)
 {
-	uint64_t space = directory != NULL ? ha_files_space(directory) : 0;
+	uint64_t space = remote->space = directory != NULL ? ha_files_space(directory) : 0;
 	HaUs told_us = ha_clock_now().mono_us;
 	pid_t ended;
 	int status;
 
 	while ((ended = waitpid(pid, &status, WNOHANG)) == 0)
 	{
-		if (!ha_process_pause(TURN_US))
+		if (!ha_process_pause(TURN_US) || (directory != NULL && !is_worth_receiving(remote, directory, fault)))
 		{
 			kill(pid, SIGTERM);
+			(void) (directory != NULL && waitpid(pid, NULL, 0));
 			return -1;
 		}
 		if (directory == NULL || ha_clock_now().mono_us - told_us < TELL_EVERY_US || ha_files_space(directory) >= space)
@@ -105,6 +144,7 @@ ha_remote_receive(HaRemote *remote, const char *directory, HaFault *fault)
 {
 	const char *const argv[] = {"tar", "-x", "-C", directory, "-f", "-", NULL};
 	struct pollfd wait = {.fd = remote->stream, .events = POLLIN};
+	HaFault refusal = {.text = ""};
 	int unpacked = 0;
 	int sent;
 
@@ -115,14 +155,19 @@ ha_remote_receive(HaRemote *remote, const char *directory, HaFault *fault)
 	{
 		pid_t tar = start_program(argv, remote->stream, STDIN_FILENO);
 
-		unpacked = tar > 0 ? await_program(tar, directory) : -1;
+		unpacked = tar > 0 ? await_program(tar, remote, directory, &refusal) : -1;
 	}
 	close(remote->stream);
-	sent = await_program(remote->ssh, NULL);
+	sent = await_program(remote->ssh, remote, NULL, NULL);
+	if (refusal.text[0] != '\0')
+		return ha_fault(fault, refusal.hint, "%s", refusal.text);
 	if (ha_process_interrupted())
 		return ha_fault(fault, NULL, "interrupted");
 	if (sent == SSH_FAILED || sent == NOT_INSTALLED)
-		return ha_fault(fault, "check that this account can log in there with ssh, or use USER@HOST:PATH",
+		return ha_fault(fault,
+						sent == SSH_FAILED ?
+							"check that this account can log in there with ssh, or use USER@HOST:PATH" :
+							"install pg_haops there, or link to it from /usr/local/bin",
 						"could not run pg_haops on %s", remote->host.text);
 	if (unpacked != 0)
 		return ha_fault(fault, NULL, "could not unpack the backup from %s into \"%s\"", remote->host.text, directory);
@@ -159,6 +204,14 @@ list_files(const HaPlan *plan, FILE *list)
 	fputs("cluster\n", list);
 	if (ha_files_exists(ha_repository_path(catalog->repository, "notes").text))
 		fputs("notes\n", list);
+	if (ha_files_exists(ha_repository_path(catalog->repository, "base/%s/" HA_SAVED_FILE, plan->backup->id).text))
+		fprintf(list, "base/%s/" HA_SAVED_FILE "\n", plan->backup->id);
+	fprintf(list, "base/%s/backup_label\n", plan->backup->id);
+	for (int i = 0; i < catalog->wal.aside_count; i++)
+	{
+		if (strcmp(catalog->wal.aside[i]->d_name, catalog->repository->aside) >= 0)
+			fprintf(list, "aside/%s\n", catalog->wal.aside[i]->d_name);
+	}
 	for (int i = (int) (plan->backup - catalog->backup); i >= 0; i = catalog->backup[i].parent)
 		fprintf(list, "base/%s\n", catalog->backup[i].id);
 	if (chdir(catalog->repository->directory) == 0)
@@ -171,7 +224,8 @@ list_files(const HaPlan *plan, FILE *list)
 		char name[HA_WAL_FILE_NAME_SIZE];
 
 		ha_windows_file_name(files->file[i], files->segment_bytes, name);
-		fprintf(list, "wal/%s\n", name);
+		if (files->file[i].folder == 0 && ha_windows_end_of(catalog->wal.line, files->file[i].tli) != 0)
+			fprintf(list, "wal/%s\n", name);
 	}
 }
 
@@ -180,8 +234,9 @@ bool
 ha_remote_send(HaPlan *plan, HaFault *fault)
 {
 	const HaRepository *repository = plan->catalog->repository;
-	const char *const argv[] = {"/bin/tar", "-c", "-C", repository->directory, "--exclude=notes/*.new", "-f", "-",
-								"-T",		"-",  NULL};
+	const char *const argv[] =
+		{"/bin/tar", "-c", "-C", repository->directory, "--exclude=notes/*.new", "--hard-dereference", "-f", "-",
+		 "-T",		 "-",  NULL};
 	char *names = NULL;
 	size_t length;
 	FILE *list;

@@ -11,6 +11,11 @@
 
 typedef struct HaRemote
 {
+	const char *system_id; /* These two are the options of the command, and may be NULL. */
+	const char *aside;
+	bool (*check)(const char *backup, HaFault *fault); /* This is asked as soon as the saved configuration has come. */
+
+	uint64_t space; /* The disk had so much room before the transfer. */
 	HaPath host;
 	pid_t ssh;
 	int stream;
@@ -20,8 +25,8 @@ typedef struct HaRemote
 extern bool ha_remote_is_named(const char *directory);
 
 /* Starts ssh under the caller's account, so this comes before root becomes the server's owner. */
-extern bool ha_remote_begin(HaRemote *remote, const char *directory, const HaTarget *target, const char *system_id,
-							bool dry_run, HaFault *fault);
+extern bool
+ha_remote_begin(HaRemote *remote, const char *directory, const HaTarget *target, bool dry_run, HaFault *fault);
 
 /* Unpacks what comes into the empty directory, or only waits if that is NULL. */
 extern bool ha_remote_receive(HaRemote *remote, const char *directory, HaFault *fault);

@@ -41,6 +41,7 @@
 #include "fence/server/holders.h"
 #include "rejoin/server/horizon.h"
 #include "settings/server/ledger_record.h"
+#include "settings/server/protection.h"
 #include "settings/server/saved_record.h"
 #include "replication/server/orders.h"
 #include "replication/server/promotion.h"
@@ -380,6 +381,7 @@ ha_worker_maintenance_main(Datum arg)
 			else if (duties[i].poll())
 				hurry = true;
 		}
+		ha_protection_look();
 		ha_saved_record_look(reload);
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, hurry ? CHECKPOINT_POLL_MS : REST_MS,
 						 PG_WAIT_EXTENSION);

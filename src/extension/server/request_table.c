@@ -19,6 +19,7 @@
 #include "settings/server/auth_files.h"
 #include "settings/server/ledger_record.h"
 #include "settings/server/logins.h"
+#include "settings/server/protection.h"
 #include "settings/server/shown.h"
 #include "tcop/tcopprot.h"
 #include "tcop/utility.h"
@@ -61,6 +62,7 @@ static const Request requests[] = {
 	{"pg_haops.shown_logins", MEMBERS, ha_logins_admitted},
 	{"pg_haops.shown_refusal", MEMBERS, ha_logins_refusal},
 	{"pg_haops.shown_failing_hook", ANY_ROLE, ha_guc_hooks_failing},
+	{"pg_haops.shown_recovery", ANY_ROLE, ha_protection_recovered_timeline},
 	{"pg_haops.shown_channels", MEMBERS, ha_channel_admin_states},
 	{HA_CHANNEL_REPLY, MEMBERS_AND_SUPERUSERS, ha_channel_admin_reply, .statement = HA_CHANNEL_REPLY_SQL,
 	 .refusal = "must be superuser to manage channels"},
@@ -112,7 +114,7 @@ answer(const Request *request)
 }
 
 /* A show hook is not told its setting, so each row of a question needs a function of its own. */
-#define QUESTION_ROWS(X) X(0) X(1) X(2) X(3) X(4) X(5) X(6) X(7) X(8) X(9) X(10) X(11) X(12) X(13) X(14)
+#define QUESTION_ROWS(X) X(0) X(1) X(2) X(3) X(4) X(5) X(6) X(7) X(8) X(9) X(10) X(11) X(12) X(13) X(14) X(15)
 #define DEFINE_SHOW_HOOK(row) \
 	static const char *show_##row(void) \
 	{ \

@@ -20,6 +20,7 @@
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/intervals.h"
 #include "runtime/server/workers.h"
+#include "settings/server/saved_record.h"
 #include "utils/builtins.h"
 #include "utils/hsearch.h"
 #include "utils/snapmgr.h"
@@ -90,12 +91,27 @@ publish_databases(void)
 		ha_box_write(&ha_jobs_shmem->databases_box, ha_jobs_shmem->databases, &list, sizeof(list));
 }
 
+static void
+add_locales(StringInfo list, HeapTuple tuple, TupleDesc form)
+{
+	static const int columns[] = {Anum_pg_database_datcollate, Anum_pg_database_datctype};
+
+	for (size_t i = 0; i < lengthof(columns); i++)
+	{
+		const char *item = psprintf(",%s,", TextDatumGetCString(heap_getattr(tuple, columns[i], form, &(bool){0})));
+
+		if (strstr(list->data, item) == NULL)
+			appendStringInfoString(list, item + 1);
+	}
+}
+
 /* All that one can connect to, but templates: a job in one would stand in the way of CREATE DATABASE. */
 static void
 look_at_databases(HaUs now_us)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	bool was_of_primary = of_primary;
+	StringInfo locales = makeStringInfo();
 	Relation relation;
 	TableScanDesc scan;
 	HeapTuple tuple;
@@ -103,6 +119,7 @@ look_at_databases(HaUs now_us)
 	Place *place;
 
 	round_number++;
+	appendStringInfoChar(locales, ',');
 	of_primary = !RecoveryInProgress();
 	StartTransactionCommand();
 	(void) GetTransactionSnapshot();
@@ -115,6 +132,7 @@ look_at_databases(HaUs now_us)
 
 		if (!database->datallowconn || database->datistemplate || database->datconnlimit == INVALID_DATABASE)
 			continue;
+		add_locales(locales, tuple, RelationGetDescr(relation));
 		place = hash_search(places, &database->oid, HASH_ENTER, &found);
 		if (!found || of_primary != was_of_primary)
 			*place = (Place){.database = database->oid,
@@ -127,6 +145,8 @@ look_at_databases(HaUs now_us)
 	table_close(relation, AccessShareLock);
 	CommitTransactionCommand();
 	MemoryContextSwitchTo(caller);
+	if (ha_preflight_member)
+		ha_saved_record_note_locales(locales->data + 1);
 
 	hash_seq_init(&seq, places);
 	while ((place = hash_seq_search(&seq)) != NULL)

@@ -15,7 +15,9 @@
 
 #define HA_SAVED_FILE "pg_haops.saved"				   /* This file lies in the data directory. */
 #define HA_SAVED_FORMER_FILE "pg_haops.former_members" /* A recovered cluster keeps the old members' lines here. */
-#define HA_SAVED_SIZE ((size_t) 4 << 20)			   /* The size includes the closing zero. */
+#define HA_SAVED_MISSING_FILE "pg_haops.missing" /* It lists what that cluster still lacks, an item on each line. */
+#define HA_SAVED_UNSAVED_ENDING ".unsaved.conf"	 /* The settings of an included file with such a name are left out. */
+#define HA_SAVED_SIZE ((size_t) 4 << 20)		 /* The size includes the closing zero. */
 
 /* A record has this head, then "OFFSET TOTAL", a line end, a piece of the text, and a zero. */
 #define HA_SAVED_RECORD_HEAD "pg_haops configuration 1"
@@ -26,7 +28,7 @@
 
 typedef enum HaSavedPart
 {
-	HA_SAVED_CLUSTER,  /* Its settings are id, leader, account, sync, at_least and places (settings/server/shown.h). */
+	HA_SAVED_CLUSTER,  /* Its settings are facts about the cluster, such as id, sync and locales. */
 	HA_SAVED_MEMBERS,  /* A line has a name, priority, flags, SQL port, peer port, peer host and SQL host. */
 	HA_SAVED_SETTINGS, /* These are the settings of postgresql.conf, its includes and the command line. */
 	HA_SAVED_ALTERED,  /* These are the settings of ALTER SYSTEM. */

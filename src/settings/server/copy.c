@@ -7,11 +7,13 @@
 
 #include <unistd.h>
 
+#include "access/xact.h"
 #include "access/xlogrecovery.h"
 #include "member/archived.h"
 #include "member/local.h"
+#include "postmaster/bgworker.h"
 #include "runtime/server/hook.h"
-#include "settings/settings.h"
+#include "settings/quarantine.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"
 #include "pgtools/login.h"
@@ -31,10 +33,6 @@ lacks_state(char directory[MAXPGPATH])
 	ha_guc_state_path(NULL, directory);
 	return access(directory, F_OK) != 0 && errno == ENOENT;
 }
-
-static const char *const silence[][3] = {{HA_SETTINGS_NO_ARCHIVE, "archive_mode", "off"},
-										 {HA_SETTINGS_NO_SUBSCRIBER, "max_logical_replication_workers", "0"},
-										 {HA_SETTINGS_NO_MONITOR, "pg_haops.monitor", "off"}};
 
 /*
  * Some backup tools leave the state directory empty, not out. A volume that is not mounted looks the same: so not when
@@ -80,6 +78,26 @@ keep_read_only(void)
 		ereport(FATAL, (errcode_for_file_access(), errmsg("pg_haops: could not change \"%s\": %m", DataDir)));
 }
 
+/* A setting of a library that is loaded later is a placeholder here, which that library takes over. */
+static void
+begin_quarantine(void)
+{
+	char share[MAXPGPATH];
+
+	get_share_path(my_exec_path, share);
+	for (const HaQuarantineRule *rule = ha_quarantine_rules; rule->setting != NULL; rule++)
+	{
+		HaFault fault;
+
+		if (!ha_quarantine_applies(rule, shared_preload_libraries_string, share,
+								   GetConfigOption(rule->setting, true, false)))
+			continue;
+		if (!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, ha_quarantine_line(rule).text, &fault))
+			ereport(FATAL, (errmsg("pg_haops: %s", fault.text)));
+		SetConfigOption(rule->setting, rule->value, PGC_POSTMASTER, PGC_S_FILE);
+	}
+}
+
 /* With a primary or an archive to follow it may be meant as a standby, and stays one. */
 static void
 release(void)
@@ -88,7 +106,6 @@ release(void)
 	bool standby = (PrimaryConnInfo != NULL && PrimaryConnInfo[0] != '\0') ||
 		(archived && ha_files_exists(STANDBY_SIGNAL_FILE) && !ha_files_exists(RECOVERY_SIGNAL_FILE));
 	char directory[MAXPGPATH];
-	HaFault fault;
 	bool held;
 
 	if (!ha_local_is_of_member(DataDir, ConfigFileName) || !ha_files_exists(BACKUP_LABEL_FILE) ||
@@ -101,12 +118,7 @@ release(void)
 						ha_shown_member_file()),
 				 errhint("Point the two include_if_exists lines at the end of postgresql.conf to this data "
 						 "directory.")));
-	for (size_t i = 0; i < lengthof(silence); i++)
-	{
-		if (!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, silence[i][0], &fault))
-			ereport(FATAL, (errmsg("pg_haops: %s", fault.text)));
-		SetConfigOption(silence[i][1], silence[i][2], PGC_POSTMASTER, PGC_S_FILE);
-	}
+	begin_quarantine();
 	held = !standby && ha_addresses_include_this_server();
 	if (held)
 		keep_read_only();
@@ -126,9 +138,8 @@ release(void)
 	ereport(WARNING,
 			(errmsg("pg_haops: this is a base backup of a member; starting as a %s",
 					standby ? "plain standby" : "standalone server that accepts writes"),
-			 errdetail("Archiving, subscriptions and alerts are off, because this copy would use the same archive "
-					   "and slots as the original server."),
-			 errhint("Do not let the cluster's clients connect to this server, and disable its scheduled jobs.")));
+			 errdetail("To protect the original cluster, these are off: %s.", ha_quarantine_describe(DataDir).text),
+			 errhint("Do not let the cluster's clients connect to this server; " HA_QUARANTINE_ADVICE ".")));
 }
 
 /* A copy is started as its origin is, and the command line counts more than those lines. */
@@ -137,13 +148,11 @@ keep_silent(void)
 {
 	char *altered = ha_files_read(PG_AUTOCONF_FILENAME, ALTERED_BYTES_MAX, NULL);
 
-	for (size_t i = 0; altered != NULL && i < lengthof(silence); i++)
+	for (const HaQuarantineRule *rule = ha_quarantine_rules; rule->setting != NULL; rule++)
 	{
-		HaSpan line = ha_conf_find(altered, (HaSpan){silence[i][1], (int) strlen(silence[i][1])});
-
-		if (line.length > 0 && strncmp(line.at, silence[i][0], strlen(silence[i][0])) == 0 &&
-			ha_setting(silence[i][1])->source == PGC_S_ARGV)
-			SetConfigOption(silence[i][1], silence[i][2], PGC_POSTMASTER, PGC_S_OVERRIDE);
+		if (ha_quarantine_holds(altered, rule->setting) && GetConfigOption(rule->setting, true, false) != NULL &&
+			ha_setting(rule->setting)->source == PGC_S_ARGV)
+			SetConfigOption(rule->setting, rule->value, PGC_POSTMASTER, PGC_S_OVERRIDE);
 	}
 	free(altered);
 }
@@ -162,9 +171,23 @@ claim_outside_state(void)
 	(void) ha_files_write_line(directory, HA_LOCAL_OWNER, DataDir);
 }
 
+/* Such a worker reads its subscription in a transaction before it connects. */
+static void
+refuse_subscriber(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_PRE_COMMIT && MyBgworkerEntry != NULL &&
+		(strcmp(MyBgworkerEntry->bgw_function_name, "pglogical_apply_main") == 0 ||
+		 strcmp(MyBgworkerEntry->bgw_function_name, "pglogical_sync_main") == 0))
+		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("pg_haops: the subscriptions of pglogical are off in this copy"),
+				errhint("See " HA_QUARANTINE_PGLOGICAL " in postgresql.auto.conf."));
+}
+
 void
 ha_copy_release(void)
 {
+	const char *pglogical;
+
 	claim_outside_state();
 	drop_empty_state();
 	release();
@@ -173,6 +196,9 @@ ha_copy_release(void)
 		keep_silent();
 		ha_archived_offer_histories(DataDir);
 	}
+	pglogical = GetConfigOption(HA_QUARANTINE_PGLOGICAL, true, false);
+	if (pglogical != NULL && strcmp(pglogical, HA_QUARANTINE_PGLOGICAL_OFF) == 0)
+		RegisterXactCallback(refuse_subscriber, NULL);
 }
 
 void

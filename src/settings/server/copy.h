@@ -1,9 +1,9 @@
 /*
  * copy.h: a base backup of a member, when somebody starts it.
  *
- * It has the member's folder, and no state in it. It becomes a plain server that belongs to no cluster, archives
- * nothing and subscribes to nothing. The backup's label tells it from a member whose state directory is merely not
- * mounted: that one must not start.
+ * It has the member's folder, and no state in it. It becomes a plain server that belongs to no cluster, and is
+ * kept away from it (settings/quarantine.h). The backup's label tells it from a member whose state directory is merely
+ * not mounted: that one must not start.
  */
 #ifndef HA_SETTINGS_SERVER_COPY_H
 #define HA_SETTINGS_SERVER_COPY_H

@@ -5,6 +5,7 @@
 
 #include "settings/server/saved_record.h"
 
+#include <glob.h>
 #include <pwd.h>
 #include <unistd.h>
 
@@ -13,10 +14,15 @@
 #include "fence/server/gate.h"
 #include "fence/server/shmem.h"
 #include "pgtools/pure/saved_config.h"
+#include "runtime/server/guc.h"
 #include "runtime/server/shmem.h"
 #include "settings/server/configuration.h"
+#include "settings/server/protection.h"
 #include "settings/server/shown.h"
 #include "utils/builtins.h"
+
+#define LOCALES_FILE "locales"
+#define LIST_BYTES_MAX 3000
 
 /* A file can be edited without a reload, as for a setting that needs a restart. */
 #define READ_EVERY_US (30 * HA_SECOND_US)
@@ -69,6 +75,62 @@ own_account(void)
 	return account;
 }
 
+/* Only a visit to each database would tell which of them are in use. */
+static const char *
+installed_extensions(void)
+{
+	StringInfo list = makeStringInfo();
+	char share[MAXPGPATH];
+	glob_t found = {0};
+
+	get_share_path(my_exec_path, share);
+	(void) glob(psprintf("%s/extension/*.control", share), 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc && list->len < LIST_BYTES_MAX; i++)
+	{
+		const char *name = last_dir_separator(found.gl_pathv[i]) + 1;
+
+		if (strstr(name, "--") == NULL)
+			appendStringInfo(list, "%.*s,", (int) (strlen(name) - strlen(".control")), name);
+	}
+	globfree(&found);
+	return list->data;
+}
+
+static char *
+read_locales(char path[MAXPGPATH])
+{
+	ha_guc_state_path(LOCALES_FILE, path);
+	return ha_files_read(path, LIST_BYTES_MAX, NULL);
+}
+
+void
+ha_saved_record_note_locales(const char *list)
+{
+	char path[MAXPGPATH];
+	char *noted = read_locales(path);
+
+	if (noted == NULL || strcmp(noted, list) != 0)
+		(void) ha_files_write(path, list, strlen(list), 0600);
+	free(noted);
+}
+
+/* What an earlier recovery has not brought back yet is still wanted after the next one. */
+static void
+add_needs(StringInfo text, const HaStatus *status)
+{
+	char *missing = ha_files_read(HA_SAVED_MISSING_FILE, LIST_BYTES_MAX, NULL);
+	char *locales = read_locales((char[MAXPGPATH]){0});
+
+	for (char *end = missing; end != NULL && (end = strpbrk(end, "\r\n")) != NULL;)
+		*end = ',';
+	ha_configuration_add_setting(text, "protection",
+								 psprintf("%s%s", ha_protection_present(status), missing != NULL ? missing : ""));
+	ha_configuration_add_setting(text, "locales", locales != NULL ? locales : "");
+	ha_configuration_add_setting(text, "extensions", installed_extensions());
+	free(missing);
+	free(locales);
+}
+
 static void
 add_cluster(StringInfo text, const HaStatus *status)
 {
@@ -81,6 +143,7 @@ add_cluster(StringInfo text, const HaStatus *status)
 	ha_configuration_add_setting(text, "leader", ha_config_member(config, status->id)->name);
 	ha_configuration_add_setting(text, "account", own_account());
 	ha_configuration_add_setting(text, "places", ha_shown_places());
+	add_needs(text, status);
 	appendStringInfo(text, "%s\n", ha_saved_headings[HA_SAVED_MEMBERS]);
 	for (const HaMember *member = config->member; member < config->member + config->member_count; member++)
 		appendStringInfo(text, "%s %u %u %u %u %s %s\n", member->name, member->priority, member->flags,

@@ -12,4 +12,7 @@ extern void ha_saved_record_look(bool reloaded);
 
 extern const HaWalSubject ha_saved_wal_subject;
 
+/* The monitor, which can read pg_database, passes the databases' locales, each with a comma after it. */
+extern void ha_saved_record_note_locales(const char *list);
+
 #endif

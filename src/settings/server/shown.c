@@ -10,6 +10,7 @@
 #include "member/local.h"
 #include "pgtools/certificate.h"
 #include "common/files.h"
+#include "pgtools/pure/saved_config.h"
 #include "pgtools/systemd_unit.h"
 #include "libpq/libpq-be.h"
 #include "pgtools/pure/ledger.h"
@@ -31,6 +32,15 @@ is_in(const ConfigVariable *line, const char *name)
 	const char *file = last_dir_separator(line->filename);
 
 	return file != NULL && strcmp(file + 1, name) == 0 && strstr(line->filename, "pg_haops") != NULL;
+}
+
+bool
+ha_shown_is_unsaved(const ConfigVariable *line)
+{
+	size_t length = strlen(line->filename);
+
+	return length > strlen(HA_SAVED_UNSAVED_ENDING) &&
+		strcmp(line->filename + length - strlen(HA_SAVED_UNSAVED_ENDING), HA_SAVED_UNSAVED_ENDING) == 0;
 }
 
 /* In the order in which the server reads them. */
@@ -78,7 +88,8 @@ show_part(Part part)
 	for (const ConfigVariable *line = head; line != NULL; line = line->next)
 	{
 		later = later || is_in(line, HA_LEDGER_FILE);
-		if (is_in(line, HA_LOCAL_SERVER_CONF) || (part != ALL_FILES && is_in(line, HA_LEDGER_FILE)))
+		if (is_in(line, HA_LOCAL_SERVER_CONF) || (part != ALL_FILES && is_in(line, HA_LEDGER_FILE)) ||
+			(part == OWN_FILES && ha_shown_is_unsaved(line)))
 			continue;
 		if (part != LATER_PLACES)
 			ha_configuration_add_setting(&text, line->name, line->value);
@@ -276,6 +287,7 @@ ha_shown_places(void)
 	ConfigVariable *head;
 	bool private = false;
 	bool outside = false;
+	bool unsaved = false;
 
 	if (!read_settings(false, &head))
 		return "";
@@ -293,13 +305,15 @@ ha_shown_places(void)
 		char *words = psprintf("%s = %s", line->name, line->value);
 		HaSpan span = {words, (int) strlen(words)};
 
-		if (ha_conf_is_own(span) || is_in(line, HA_LEDGER_FILE) || is_in(line, HA_LOCAL_SERVER_CONF))
+		unsaved = unsaved || ha_shown_is_unsaved(line);
+		if (ha_conf_is_own(span) || ha_shown_is_unsaved(line) || is_in(line, HA_LEDGER_FILE) ||
+			is_in(line, HA_LOCAL_SERVER_CONF))
 			continue;
 		private = private || (line->value[0] != '\0' && ha_conf_may_be_secret(span) && !is_public(line->filename));
 		outside = outside || !lies_inside(line->filename);
 	}
-	return psprintf("%s%s%s%s", text, private ? " private" : "", outside ? " includes" : "",
-					trusts_behind_socket() ? " trusts" : "");
+	return psprintf("%s%s%s%s%s", text, private ? " private" : "", outside ? " includes" : "",
+					unsaved ? " unsaved" : "", trusts_behind_socket() ? " trusts" : "");
 }
 
 const char *

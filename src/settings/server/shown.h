@@ -13,6 +13,7 @@
  * pg_haops.shown_places names those of the three files that lie in the data directory, and then has the word "private"
  * if what may be a password stands in a file that other accounts can't read, and "includes" if settings stand
  * outside of the data directory; "trusts" if a local rule does, and other accounts can't reach the socket.
+ * "unsaved" says that pg_haops.shown_settings leaves out a file, which is to stay on this machine.
  * pg_haops.shown_start has the files tried afresh (configuration.h), and then a start: "error: CAUSE" if that fails.
  */
 #ifndef HA_SETTINGS_SERVER_SHOWN_H
@@ -39,6 +40,9 @@ extern const char *ha_shown_altered(void);
 
 /* This function parses the files, which takes a millisecond, for the next two. It returns NULL if they have errors. */
 extern const ConfigVariable *ha_shown_read_files(void);
+
+/* This function tells whether the line stands in a file that is neither saved nor copied to a joining member. */
+extern bool ha_shown_is_unsaved(const ConfigVariable *line);
 
 /* What the files say of a setting, which a promotion reloads; else its present value. */
 extern const char *ha_shown_after_reload(const ConfigVariable *files, const char *name);

@@ -2,6 +2,7 @@
  * diagnosis.c: see diagnosis.h.
  */
 #include "status/pure/diagnosis.h"
+#include "status/pure/protection.h"
 #include "status/pure/translation.h"
 
 static const struct
@@ -303,6 +304,35 @@ check_maintenance(const Context *c)
 		add(c, PROBLEM(c, TWO_KEYS, NULL));
 }
 
+static void
+check_recovery(const Context *c)
+{
+	static const struct
+	{
+		const char *beginning;
+		HaProblemCode code;
+	} kinds[] = {{HA_PROTECTION_BACKUP_SERVER, HA_PROBLEM_MISSING_BACKUP_SERVER},
+				 {HA_PROTECTION_ETCD, HA_PROBLEM_MISSING_ETCD},
+				 {HA_PROTECTION_AT_LEAST, HA_PROBLEM_MISSING_AT_LEAST},
+				 {HA_PROTECTION_CHANNEL, HA_PROBLEM_MISSING_CHANNEL},
+				 {HA_PROTECTION_FILE, HA_PROBLEM_MISSING_FILE}};
+	HaEventText list = ha_members_missing(c->input->log);
+
+	for (char *item = list.text, *next; *item != '\0'; item = next + strspn(next, " "))
+	{
+		next = item + strcspn(item, ",");
+		if (*next == ',')
+			*next++ = '\0';
+		for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+		{
+			size_t length = strlen(kinds[i].beginning);
+
+			if (strncmp(item, kinds[i].beginning, length) == 0)
+				add(c, make_problem(c, kinds[i].code, (HaArgs){item + length, HA_ARG_INT(c->status->config.k_wanted)}));
+		}
+	}
+}
+
 /* ---- etcd ---- */
 
 static const HaStatus *
@@ -435,6 +465,7 @@ ha_diagnose(const HaDiagnosisInput *input, HaLanguage language, HaDiagnosis *dia
 	for (HaSet rest = ha_config_arbiter(config) != 0 ? ha_config_data(config) : 0; rest != 0; rest &= rest - 1)
 		check_etcd_of(&c, ha_set_first(rest), ha_set_first(ha_config_arbiter(config)));
 	check_maintenance(&c);
+	check_recovery(&c);
 	for (uint32_t i = 0; i < config->member_count; i++)
 		check_address(&c, ha_members_row(c.status, &config->member[i]));
 	for (uint32_t i = 0; i < config->member_count; i++)

@@ -513,6 +513,10 @@
 	  .title = {"alerting on %o has crashed, and is stopped", "%o 上的告警任务崩溃，已停止"}, \
 	  .advice = {"Failover continues. Look in the server log, remove the cause, and run SELECT " \
 				 "haops.retry_monitoring().", \
-				 "故障切换不受影响。请查看服务器日志，排除原因后执行 SELECT haops.retry_monitoring()。"})
+				 "故障切换不受影响。请查看服务器日志，排除原因后执行 SELECT haops.retry_monitoring()。"}) \
+	X(UNPROTECTED, HA_EVENT_KIND_SERVER, WARNING, "since its recovery from a backup, the cluster still lacks: %1", \
+	  "集群从备份恢复后仍缺少：%1") \
+	X(PROTECTED, HA_EVENT_KIND_SERVER, INFO, "the recovered cluster lacks nothing that the lost cluster had", \
+	  "恢复后的集群已具备原集群的全部保护措施")
 
 #endif

@@ -241,6 +241,15 @@ ha_members_page(HaEventLog log, HaId id)
 }
 
 HaEventText
+ha_members_missing(HaEventLog log)
+{
+	for (uint32_t i = log.count; i-- > 0 && log.record[i].code != HA_EV_PROTECTED;)
+		if (log.record[i].code == HA_EV_UNPROTECTED)
+			return ha_event_arg(&log.record[i], 1);
+	return (HaEventText){""};
+}
+
+HaEventText
 ha_members_etcd_problem(HaEventLog log, HaId id)
 {
 	HaEventText problem = {""};

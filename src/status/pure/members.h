@@ -83,6 +83,9 @@ extern const HaMember *ha_members_untold(const HaStatus *status, HaEventLog log,
 /* True for this member, and on the leader for one that it hears now. */
 extern bool ha_members_is_back(const HaStatus *status, HaId id);
 
+/* Returns what a recovered cluster still lacks, as a list of protection.h. */
+extern HaEventText ha_members_missing(HaEventLog log);
+
 /* The address that the member last announced for its page, unchecked; empty = none. */
 extern HaEventText ha_members_page(HaEventLog log, HaId id);
 

@@ -7,6 +7,9 @@
 #ifndef HA_STATUS_PURE_PROBLEM_LIST_H
 #define HA_STATUS_PURE_PROBLEM_LIST_H
 
+#define HA_PROBLEM_DISMISS "if you no longer want it, remove its line from pg_haops.missing in each data directory"
+#define HA_PROBLEM_DISMISS_ZH "如果不再需要，请从每个数据目录的 pg_haops.missing 中删除对应的行"
+
 #define HA_PROBLEM_LIST(X) \
 	X(READY, "ready", INFO, "%1; %2 would take over", "%1，将由 %2 接管", "", "") \
 	X(UNWELL, "unwell", CRITICAL, "%1; %2 would take over, but not all members are healthy", \
@@ -167,6 +170,29 @@
 	  "start %1\n" \
 	  "if it is lost, run pg_haops upgrade --go-back on a standby, which loses all writes since the upgrade", \
 	  "启动 %1\n" \
-	  "如果它无法恢复，请在备库上运行 pg_haops upgrade --go-back，升级之后的所有写入都会丢失")
+	  "如果它无法恢复，请在备库上运行 pg_haops upgrade --go-back，升级之后的所有写入都会丢失") \
+	X(MISSING_CHANNEL, "missing_since_recovery", WARNING, \
+	  "the alert channel %1 was lost in the recovery, so it gets no alerts", \
+	  "告警通道 %1 在恢复时丢失，收不到任何告警", "add it again with pg_haops channel add %1\n" HA_PROBLEM_DISMISS, \
+	  "用 pg_haops channel add %1 重新添加\n" HA_PROBLEM_DISMISS_ZH) \
+	X(MISSING_BACKUP_SERVER, "missing_since_recovery", WARNING, \
+	  "no backup server has connected since the recovery, so new commits are not backed up", \
+	  "恢复之后还没有备份服务器连接，新的提交没有备份", \
+	  "start it with a new key from pg_haops backup-key, and with --through\n" HA_PROBLEM_DISMISS, \
+	  "用 pg_haops backup-key 生成的新密钥和 --through 启动备份服务器\n" HA_PROBLEM_DISMISS_ZH) \
+	X(MISSING_ETCD, "missing_since_recovery", WARNING, \
+	  "the lost cluster used etcd as its arbiter, and the recovered one does not", \
+	  "原集群使用 etcd 作为仲裁者，恢复后的集群尚未使用", "run pg_haops consensus etcd\n" HA_PROBLEM_DISMISS, \
+	  "运行 pg_haops consensus etcd\n" HA_PROBLEM_DISMISS_ZH) \
+	X(MISSING_AT_LEAST, "missing_since_recovery", WARNING, \
+	  "unlike the lost cluster, this one does not insist on %1 synchronous standbys", \
+	  "原集群要求至少 %1 个同步备库，恢复后的集群尚无此要求", \
+	  "when the standbys have joined, run pg_haops sync %2 --at-least %1\n" HA_PROBLEM_DISMISS, \
+	  "备库加入后运行 pg_haops sync %2 --at-least %1\n" HA_PROBLEM_DISMISS_ZH) \
+	X(MISSING_FILE, "missing_since_recovery", WARNING, \
+	  "the settings of the file %1 are in no backup, and are missing since the recovery", \
+	  "文件 %1 中的设置不在备份中，恢复之后一直缺失", \
+	  "create the file again on each data node, include it in postgresql.conf, and reload\n" HA_PROBLEM_DISMISS, \
+	  "在每个数据节点上重建该文件，在 postgresql.conf 中包含它，然后重载配置\n" HA_PROBLEM_DISMISS_ZH)
 
 #endif

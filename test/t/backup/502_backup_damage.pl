@@ -174,6 +174,9 @@ my $created = $backup->now;
 $backup->until_good(3);
 like($backup->ask_at($created, 'SELECT 1'), qr/must create a tablespace in "$dir\/late"/,
 	'replay never writes into one that is used');
+File::Path::remove_tree(glob "$dir/late/*");
+is($backup->ask_at($created, 'SELECT 1', map { ('--location', $_) } (map { "$dir/unused$_" } 1 .. 15), "$dir/late"), 1,
+	'the last of sixteen locations counts');
 is($backup->ask_at('latest', 'SELECT sum(i) FROM far'), 15, 'a new tablespace is followed by a backup');
 $backup->stop;
 

@@ -90,7 +90,9 @@ ALTER TABLE shop.orders OWNER TO app, ENABLE ROW LEVEL SECURITY; CREATE POLICY o
 ALTER TABLE shop.payments OWNER TO app, ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
 GRANT SELECT, UPDATE (note) ON shop.orders TO clerk; COMMENT ON TABLE shop.orders IS 'it''s :USER';
 ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT ALL ON TABLES TO PUBLIC;
-CREATE VIEW shop.recent AS SELECT id FROM shop.orders; CREATE VIEW shop.newest AS TABLE shop.recent;
+CREATE VIEW shop.recent WITH (security_invoker) AS SELECT id FROM shop.orders;
+ALTER VIEW shop.recent OWNER TO app; GRANT SELECT, UPDATE (id) ON shop.recent TO clerk;
+CREATE VIEW shop.newest AS TABLE shop.recent; CREATE TABLE shop."Big Sales" (); CREATE TABLE "Kept3" ();
 CREATE TABLE shop.lines (order_id int REFERENCES shop.orders);
 CREATE TABLE twice (); CREATE TABLE twin (); CREATE TABLE kept (); CREATE TABLE early (); DROP TABLE early;
 CREATE PUBLICATION everything FOR ALL TABLES;
@@ -102,6 +104,7 @@ $backup->until_good(1);
 in_shop('SET test.setup = on; INSERT INTO shop.orders DEFAULT VALUES');
 my @dumped = ([qw(-t shop.orders -t shop.customers)], [ '-N', 'shop', '-N', 'public' ]);
 my @before = map { dump_of(@$_) } @dumped;
+my $view = dump_of(qw(-t shop.recent));
 in_shop(<<'SQL');
 SET test.setup = on;
 BEGIN; TRUNCATE shop.orders CASCADE; DROP TABLE shop.orders CASCADE; COMMIT;
@@ -112,7 +115,7 @@ BEGIN; DROP TABLE kept; PREPARE TRANSACTION 'p'; ROLLBACK PREPARED 'p';
 BEGIN; SAVEPOINT s; SAVEPOINT t; DROP TABLE kept; RELEASE t; ROLLBACK TO s;
 CREATE TABLE kept2 (); DROP TABLE kept2; COMMIT;
 VACUUM FULL kept; CREATE TEMP TABLE kept (); TRUNCATE kept; DROP TABLE kept;
-DROP TABLE twice; CREATE TABLE twice (); DROP TABLE twice; DROP TABLE twin;
+DROP TABLE twice; CREATE TABLE twice (); DROP TABLE twice; DROP TABLE twin; DROP TABLE shop."Big Sales";
 SELECT pg_create_logical_replication_slot('subscriber', 'pgoutput');
 SQL
 $backup->sql('DROP TABLE twin');
@@ -126,6 +129,12 @@ like(($backup->run(qw(backups --commits --table 商店.LOW)))[1], qr/\A.*\n.* DR
 	'a table is searched for without a time');
 
 refused(qr/no DROP or TRUNCATE of this table/, 'a table that was never dropped', 'kept');
+refused(qr/specify --table 'shop\."Big Sales"' --database 'shop/, "the candidate for $_", $_)
+  for 'shop.Big Sales', '"big sales"', 'sales.shop."Big Sales"', 'sales."Big Sales"';
+like(($backup->run(qw(backups --commits --table), 'BIG SALES'))[2], qr/"Big Sales"/, 'a list of commits names it too');
+like(($backup->run(qw(restore --to latest --table Kept3)))[2], qr/specify --table 'public\."Kept3"'/,
+	'and so does an export at a target');
+refused(qr/is not the name of a table/, 'a name that resembles nothing', 'a b');
 refused(qr/oldest backup/, 'a drop before the oldest backup', 'early');
 refused(qr/in both databases.*--database/s, 'the same name in two databases', 'twin');
 refused(qr/never overwrites files/, 'a directory in use', 'shop.orders', '--data', $cluster->data('n1'));
@@ -147,6 +156,8 @@ is(in_shop("SELECT to_regclass('shop.orders')"), '', 'and loads nothing');
 like((psql($sql))[1], qr/\AWARNING: .*"everything"\nDETAIL.*\nHINT.*\nNOTICE:  restored 4 rows.*\z/,
 	'the superuser loads it from another database, and runs no code of the owner');
 like((psql($sql))[1], qr/shop.orders already exists/, 'a second load is refused');
+in_shop(($sql =~ /^-- Not restored: view shop.recent\n((?:--   .*\n)+)/m)[0] =~ s/^--//mgr);
+is(dump_of(qw(-t shop.recent)), $view, 'a saved view keeps its options, owner and grants');
 like((psql((export($odd))[0]))[1], qr/restored 5 rows/, 'a partitioned table is restored with its schema');
 
 # A sequence is logged 32 values ahead.

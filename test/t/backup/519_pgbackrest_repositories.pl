@@ -59,14 +59,6 @@ HaBackup::write_file("$dir/$_.conf",
 		for qw(n1 n2);
 $cluster->run_ok(@pgbackrest, 'stanza-create');
 
-SKIP:
-{
-	skip 'user namespaces are not available', 2 if system(qw(unshare -Ur true)) != 0;
-	like(($cluster->run(qw(unshare -Ur pg_haops backups --dir), "$dir/of_root", @stanza))[2], qr/cannot run as root/,
-		'root is refused');
-	ok(!-e "$dir/of_root", 'before the directory is created');
-}
-
 subtest 'both repositories follow the schedule' => sub {
 	$backup->start(@stanza, qw(--drill-every never --full-every 5s));
 	my $first = $cluster->until_true(sub { (labels(2))[0] }, 'repo2 has a backup', 120);

@@ -99,7 +99,7 @@ my $altered = $cluster->data('n1') . '/postgresql.auto.conf';
 HaBackup::write_file($altered, "pg_haops.monitor = 'off'\n");
 HaBackup::write_file($conf, HaBackup::read_file($conf) . "pg_haops.on_opening = 'true'\nprimary_conninfo = 'host=a'\n");
 push @create, qw(--sync 0 --lose-unlogged);
-like(told(@create), qr/copy of a member, and still has that member's hook/,
+like(told(@create), qr/copy of a member, and still has that member's pg_haops.on_opening/,
 	'a copy runs no hook of its origin unasked');
 like(told(@create, '--set', 'pg_haops.on_opening='), qr/first member.*max_slot_wal_keep_size is/s,
 	'a new limit is said');

@@ -55,7 +55,7 @@ like(told(qw(config undo 2 --data), $data), qr/the later version 3 also changed 
 like(told(qw(events --data), $data), qr/version 3 of the cluster-wide settings, requested/, 'a change is an event');
 
 $cluster->run_ok('pg_basebackup', '-h', $dir, '-p', $cluster->node('n2')->{port}, '-c', 'fast', '-D', "$dir/copy");
-like(told('uninstall', '--data', "$dir/copy"), qr/archive_mode is now off/, 'a copy');
+like(told('uninstall', '--data', "$dir/copy"), qr/now off: archiving \(archive_mode\)/, 'a copy');
 is(setting("$dir/copy", 'archive_mode'), 'off', "does not write into the cluster's archive");
 unlike(HaBackup::read_file("$dir/copy/postgresql.conf"), qr/hushed/,
 	"a secret of the cluster's settings stays private");

@@ -1,0 +1,125 @@
+/*
+ * protection.c: see protection.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "settings/server/protection.h"
+
+#include <glob.h>
+#include <unistd.h>
+
+#include "common/files.h"
+#include "pgtools/pure/saved_config.h"
+#include "replication/server/shmem.h"
+#include "runtime/server/guc.h"
+#include "runtime/server/shmem.h"
+#include "settings/server/shown.h"
+#include "status/pure/members.h"
+#include "status/pure/protection.h"
+
+#define LIST_BYTES_MAX 65536
+#define EVENT_BYTES_MAX 200 /* The items that do not fit are named when others are back. */
+
+static void
+add_channels(StringInfo list)
+{
+	const char *chosen = GetConfigOption("pg_haops.channel_directory", false, false);
+	char usual[MAXPGPATH];
+	glob_t found = {0};
+
+	ha_guc_state_path("channels", usual);
+	(void) glob(psprintf("%s/*.conf", chosen[0] != '\0' ? chosen : usual), 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+	{
+		const char *name = last_dir_separator(found.gl_pathv[i]) + 1;
+
+		appendStringInfo(list, HA_PROTECTION_CHANNEL "%.*s,", (int) (strlen(name) - strlen(".conf")), name);
+	}
+	globfree(&found);
+}
+
+const char *
+ha_protection_present(const HaStatus *status)
+{
+	StringInfo list = makeStringInfo();
+
+	if (pg_atomic_read_u32(&ha_replication_shmem->backup_slot) != 0)
+		appendStringInfoString(list, HA_PROTECTION_BACKUP_SERVER ",");
+	if (ha_config_arbiter(&status->config) != 0)
+		appendStringInfoString(list, HA_PROTECTION_ETCD ",");
+	if (status->config.k_min > 0)
+		appendStringInfo(list, HA_PROTECTION_AT_LEAST "%u,", status->config.k_min);
+	add_channels(list);
+	for (const ConfigVariable *line = ha_shown_read_files(); line != NULL; line = line->next)
+	{
+		const char *item = psprintf(HA_PROTECTION_FILE "%s,", last_dir_separator(line->filename) + 1);
+
+		if (ha_shown_is_unsaved(line) && strstr(list->data, item) == NULL)
+			appendStringInfoString(list, item);
+	}
+	return list->data;
+}
+
+/* People edit the file, so it may have blank lines, spaces and carriage returns. Returns what is left, for an event. */
+static const char *
+strike_off(char *file, const HaStatus *status)
+{
+	const char *present = psprintf(",%s", ha_protection_present(status));
+	StringInfo lines = makeStringInfo();
+	StringInfo named = makeStringInfo();
+	bool changed = false;
+
+	for (char *item; (item = strsep(&file, ",\r\n")) != NULL;)
+	{
+		item += strspn(item, " \t");
+		if (item[0] == '\0' || strstr(psprintf("\n%s", lines->data), psprintf("\n%s\n", item)) != NULL)
+			continue;
+		if (strstr(present, psprintf(",%s,", item)) != NULL)
+		{
+			changed = true;
+			continue;
+		}
+		appendStringInfo(lines, "%s\n", item);
+		if (named->len + strlen(item) < EVENT_BYTES_MAX)
+			appendStringInfo(named, "%s%s", named->len > 0 ? ", " : "", item);
+	}
+	if (lines->len == 0)
+		(void) unlink(HA_SAVED_MISSING_FILE);
+	else if (changed)
+		(void) ha_files_write(HA_SAVED_MISSING_FILE, lines->data, lines->len, 0600);
+	return named->data;
+}
+
+void
+ha_protection_look(void)
+{
+	static HaStatus status;
+	static bool is_complete = false; /* The log is known to name nothing. */
+	const char *missing = "";
+	HaEventList *events;
+	char *file;
+
+	if ((is_complete && !ha_files_exists(HA_SAVED_MISSING_FILE)) || !ha_shmem_status(&status) || !status.has_config)
+		return;
+	file = ha_files_read(HA_SAVED_MISSING_FILE, LIST_BYTES_MAX, NULL);
+	if (file != NULL)
+		missing = strike_off(file, &status);
+	free(file);
+	events = ha_status_leads(&status) ? palloc(sizeof(HaEventList)) : NULL;
+	if (events == NULL || !ha_shmem_events(events))
+		return;
+	if (strcmp(ha_members_missing((HaEventLog){.count = events->count, .record = events->record}).text, missing) == 0)
+		is_complete = missing[0] == '\0';
+	else
+		(void) ha_shmem_say(HA_EVENT(missing[0] != '\0' ? HA_EV_UNPROTECTED : HA_EV_PROTECTED, missing));
+}
+
+const char *
+ha_protection_recovered_timeline(void)
+{
+	static HaStatus status;
+
+	return ha_shmem != NULL && ha_shmem_status(&status) && ha_files_exists(HA_SAVED_FORMER_FILE) ?
+		psprintf("%u", (unsigned) status.config.history.entry[0].tli) :
+		"0";
+}

@@ -1,0 +1,15 @@
+/*
+ * protection.h: names the things that protect a cluster, and that a recovery from a backup does not bring back.
+ *
+ * A list of them has a comma or a line end after each item. Those with a final space are followed by a name or number.
+ */
+#ifndef HA_STATUS_PURE_PROTECTION_H
+#define HA_STATUS_PURE_PROTECTION_H
+
+#define HA_PROTECTION_BACKUP_SERVER "backup server"
+#define HA_PROTECTION_ETCD "etcd"
+#define HA_PROTECTION_AT_LEAST "--at-least "
+#define HA_PROTECTION_CHANNEL "channel "
+#define HA_PROTECTION_FILE "file "
+
+#endif
