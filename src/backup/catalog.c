@@ -185,7 +185,7 @@ read_backup(const HaCatalog *catalog, HaBackup *backup)
 	if (!ha_backup_read(repository, backup->id, backup, &fault))
 		judge(backup, HA_BACKUP_DAMAGED, fault.text);
 	else if (!ha_backup_is_on(repository, backup->id, backup, &catalog->wal))
-		judge(backup, HA_BACKUP_BEHIND_FORK, "the backup ends in WAL that a failover discarded");
+		judge(backup, HA_BACKUP_BEHIND_FORK, "the backup ends in WAL that a failover or a recovery discarded");
 }
 
 /* ---- All of them ---- */
@@ -250,7 +250,7 @@ add_stanza(HaCatalog *catalog, HaFault *fault)
 		if (backup->end_lsn == 0)
 			catalog->count--; /* taken offline, or by a release that notes no positions */
 		else if (backup->end_lsn > ha_windows_end_of(catalog->wal.line, backup->tli))
-			judge(backup, HA_BACKUP_BEHIND_FORK, "the backup ends in WAL that a failover discarded");
+			judge(backup, HA_BACKUP_BEHIND_FORK, "the backup ends in WAL that a failover or a recovery discarded");
 		else if (backup->end_lsn <= catalog->wal.received &&
 				 ha_windows_reach(&catalog->wal.files, catalog->wal.line, backup->start_lsn) < backup->end_lsn)
 			judge(backup, HA_BACKUP_DAMAGED, "WAL written during the backup is missing from the archive");

@@ -70,19 +70,20 @@ json_t *
 ha_other_histories(const HaCatalog *catalog)
 {
 	HaRepository other = *catalog->repository;
+	const char *chosen = other.aside;
 	json_t *rows = json_array();
 	struct dirent **names = NULL;
 	int count;
 
-	if (other.aside != NULL || other.timeline != 0)
-		return rows;
+	other.timeline = 0;
 	while (catalog->listing != NULL &&
 		   (other.timeline = ha_pgbackrest_next_abandoned(&other, catalog->listing, catalog->wal.line)) != 0)
 		add_history(rows, catalog, &other, ha_path("--timeline %u", (unsigned) other.timeline));
 	count = scandir(ha_repository_path(&other, "aside").text, &names, NULL, alphasort);
 	for (int i = 0; i < count; i++)
 	{
-		if (ha_repository_look_aside(&other, names[i]->d_name, &(HaFault){0}))
+		if ((chosen == NULL || strcmp(chosen, names[i]->d_name) != 0) &&
+			ha_repository_look_aside(&other, names[i]->d_name, &(HaFault){0}))
 			add_history(rows, catalog, &other, ha_path("--aside %s", names[i]->d_name));
 		free(names[i]);
 	}
@@ -114,7 +115,8 @@ may_be_in_doubt(const HaPlan *plan)
 bool
 ha_other_history_check(const HaPlan *plan, bool is_planned, const HaTarget *target, HaFault *fault)
 {
-	json_t *rows = target->kind == HA_TARGET_TIME && (!is_planned || may_be_in_doubt(plan)) ?
+	bool is_time = target->kind == HA_TARGET_TIME;
+	json_t *rows = (is_time ? !is_planned || may_be_in_doubt(plan) : plan->catalog->listing == NULL) ?
 		ha_other_histories(plan->catalog) :
 		NULL;
 	int64_t reached_us = !is_planned ? 0 : plan->commit_us != 0 ? plan->commit_us : plan->backup->ended_us;
@@ -124,7 +126,10 @@ ha_other_history_check(const HaPlan *plan, bool is_planned, const HaTarget *targ
 
 	json_array_foreach(rows, i, row)
 	{
-		if (ha_json_time(row, "from_time") > target->wall_us || ha_json_time(row, "to_time") <= reached_us)
+		if (!is_time)
+			ha_repository_say(plan->catalog->repository, "not part of this history: %s",
+							  ha_other_history_describe(row).text);
+		if (!is_time || ha_json_time(row, "from_time") > target->wall_us || ha_json_time(row, "to_time") <= reached_us)
 			continue;
 		ha_repository_say(plan->catalog->repository, "%s", ha_other_history_describe(row).text);
 		if (choice == NULL || ha_json_time(row, "from_time") > ha_json_time(choice, "from_time"))
@@ -132,11 +137,11 @@ ha_other_history_check(const HaPlan *plan, bool is_planned, const HaTarget *targ
 	}
 	if (choice != NULL)
 	{
-		HaPath present = ha_path("; or use --to " HA_LSN_FORMAT " for the present history, with the commits up to %s",
+		HaPath present = ha_path("; or use --to " HA_LSN_FORMAT " for this history, with the commits up to %s",
 								 HA_LSN_ARGS(plan->expected_lsn), ha_moment_text(reached_us).text);
 
 		ha_fault(fault,
-				 ha_path("add %s for the data as it was at that time%s", ha_json_text(choice, "option"),
+				 ha_path("specify %s for the data as it was at that time%s", ha_json_text(choice, "option"),
 						 is_planned ? present.text : "")
 					 .text,
 				 "the target time lies on a timeline that a recovery or a failover has abandoned");

@@ -11,8 +11,7 @@
 
 /*
  * Returns a row for each other history that has commits of its own: the "option" that selects it, and the times of the
- * first and last of these commits as "from_time" and "to_time". The result is the caller's, and is empty if the user
- * has chosen a history.
+ * first and last of these commits as "from_time" and "to_time". The result is the caller's.
  */
 extern json_t *ha_other_histories(const HaCatalog *catalog);
 
@@ -20,8 +19,8 @@ extern json_t *ha_other_histories(const HaCatalog *catalog);
 extern HaPath ha_other_history_describe(const json_t *row);
 
 /*
- * Fails if another history has commits before a target time that the plan's result lacks, and names the choices. The
- * plan may have failed, with `is_planned` false.
+ * Fails if another history has commits before a target time that the plan's result lacks, and names the choices. For
+ * another target it only mentions what was set aside. The plan may have failed, with `is_planned` false.
  */
 extern bool ha_other_history_check(const HaPlan *plan, bool is_planned, const HaTarget *target, HaFault *fault);
 

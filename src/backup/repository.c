@@ -183,8 +183,9 @@ ha_repository_find_programs(HaRepository *repository, const char *wanted, HaFaul
 	int major;
 
 	if (geteuid() == 0)
-		return ha_fault(fault, "run the command as the user who owns the backups",
-						"cannot run PostgreSQL programs as root");
+		return ha_fault(
+			fault, "run the command as the owner of the backups; if that is root, first run chown -R postgres: on them",
+			"cannot run PostgreSQL programs as root");
 	if (wanted == NULL && ha_programs_search(NULL, repository->major, repository->programs))
 		return true;
 	if (!ha_pgdata_find_programs(wanted, repository->programs, fault) ||

@@ -40,7 +40,8 @@ ha_machine_become_owner_of(const char **const *paths, bool may_be_new, HaFault *
 {
 	static HaPath kept[PATHS_MAX];
 	bool is_usable = geteuid() == 0 && (may_be_new || ha_files_exists(*paths[0]));
-	const struct passwd *owner = is_usable ? ha_machine_owner(*paths[0]) : NULL;
+	bool is_new = is_usable && may_be_new && ha_files_is_empty(*paths[0]);
+	const struct passwd *owner = is_usable ? ha_machine_owner(ha_path(is_new ? "%s/new" : "%s", *paths[0]).text) : NULL;
 
 	for (int i = 0; owner != NULL && i < PATHS_MAX && paths[i] != NULL; i++)
 	{
@@ -49,7 +50,16 @@ ha_machine_become_owner_of(const char **const *paths, bool may_be_new, HaFault *
 		kept[i] = ha_machine_absolute(*paths[i]);
 		*paths[i] = kept[i].text;
 	}
-	return owner == NULL || (ha_machine_hand_over(*paths[0], owner, fault) && ha_machine_become(owner, fault));
+	if (owner != NULL && !(ha_machine_hand_over(*paths[0], owner, fault) && ha_machine_become(owner, fault)))
+		return false;
+	for (int i = 0; owner != NULL && paths[i] != NULL; i++)
+	{
+		if (*paths[i] != NULL && access(*paths[i], F_OK) != 0 && errno == EACCES)
+			return ha_fault(fault, "use a place that this account can enter, such as /srv",
+							"the command runs as %s, who owns the repository and cannot reach \"%s\"", owner->pw_name,
+							*paths[i]);
+	}
+	return true;
 }
 
 static void

@@ -8,6 +8,7 @@
 #include "common/files.h"
 #include "pgtools/conffile.h"
 #include "pgtools/pure/conf.h"
+#include "pgtools/pure/saved_config.h"
 #include "settings/quarantine.h"
 
 #define AUTO_CONF "postgresql.auto.conf"
@@ -45,8 +46,17 @@ ha_quarantine_applies(const HaQuarantineRule *rule, const char *libraries, const
 {
 	if (rule->unless_script != NULL && ha_files_exists(ha_path("%s/extension/%s", share, rule->unless_script).text))
 		return false;
-	return rule->library != NULL ? strstr(libraries, rule->library) != NULL :
-								   value != NULL && strcmp(value, rule->value) != 0;
+	return rule->library != NULL ? strstr(libraries, rule->library) != NULL : strcmp(value, rule->value) != 0;
+}
+
+const char *
+ha_quarantine_unset_value(const char *data)
+{
+	char *saved = ha_settings_read(data, HA_SAVED_FILE);
+	bool may_come = saved != NULL && strstr(saved, HA_SAVED_UNSAVED_ENDING) != NULL;
+
+	free(saved);
+	return may_come ? "unknown" : "";
 }
 
 HaPath
@@ -93,6 +103,7 @@ ha_quarantine_begin(const HaLocal *local, bool is_copy, HaFault *fault)
 {
 	HaPath altered = ha_path("%s/" AUTO_CONF, local->data);
 	HaPath share = ha_pgdata_directory(local->programs, "--sharedir");
+	const char *unset = is_copy ? ha_quarantine_unset_value(local->data) : "";
 	char libraries[HA_PGDATA_VALUE_SIZE];
 	bool is_readable = ha_pgdata_setting(local->programs, local->config, "shared_preload_libraries", libraries,
 										 &(HaFault){0});
@@ -103,11 +114,33 @@ ha_quarantine_begin(const HaLocal *local, bool is_copy, HaFault *fault)
 		bool is_set = ha_pgdata_setting(local->programs, local->config, rule->setting, value, &(HaFault){0});
 		bool is_idle = is_set ? strcmp(value, rule->value) == 0 : strcmp(rule->setting, MONITOR) == 0;
 
-		if ((!is_readable || ha_quarantine_applies(rule, libraries, share.text, is_set ? value : NULL)) &&
+		if ((!is_readable ||
+			 ha_quarantine_applies(rule, libraries, share.text, is_set && value[0] != '\0' ? value : unset)) &&
 			(is_copy || !is_idle) && !ha_conffile_keep_line(altered.text, ha_quarantine_line(rule).text, fault))
 			return false;
 	}
 	return true;
+}
+
+bool
+ha_quarantine_unload(const HaLocal *local, bool *unloaded, HaFault *fault)
+{
+	char *altered = ha_settings_read(local->data, AUTO_CONF);
+	char libraries[HA_PGDATA_VALUE_SIZE] = "";
+	HaPath others = {""};
+
+	*unloaded = ha_quarantine_holds(altered, HA_QUARANTINE_PGLOGICAL);
+	free(altered);
+	if (*unloaded && !ha_pgdata_setting(local->programs, local->config, "shared_preload_libraries", libraries, fault))
+		return false;
+	for (char *rest = libraries, *name; (name = strsep(&rest, ",")) != NULL;)
+	{
+		if (strstr(name, "pglogical") == NULL)
+			others = ha_path("%s%s%s", others.text, others.text[0] != '\0' ? "," : "", name);
+	}
+	return !*unloaded ||
+		ha_conffile_keep_line(ha_path("%s/" AUTO_CONF, local->data).text,
+							  ha_path("shared_preload_libraries = '%s'", others.text).text, fault);
 }
 
 /* Only the rule's own line goes. An earlier line for the same setting is the DBA's, and counts again. */

@@ -28,9 +28,12 @@ typedef struct HaQuarantineRule
 /* The list ends with a rule whose setting is NULL. */
 extern const HaQuarantineRule ha_quarantine_rules[];
 
-/* `share` is PostgreSQL's directory of shared files. `value` is NULL if the setting has none. */
+/* `share` is PostgreSQL's directory of shared files. */
 extern bool
 ha_quarantine_applies(const HaQuarantineRule *rule, const char *libraries, const char *share, const char *value);
+
+/* Returns the value to assume for an empty setting. A file that was kept out of the backup may still bring one. */
+extern const char *ha_quarantine_unset_value(const char *data);
 
 /* Returns the rule as a line of a configuration file. */
 extern HaPath ha_quarantine_line(const HaQuarantineRule *rule);
@@ -46,6 +49,9 @@ extern HaPath ha_quarantine_describe(const char *data);
 
 /* Applies the rules to a stopped server. A former member gets only those that change a value. */
 extern bool ha_quarantine_begin(const HaLocal *local, bool is_copy, HaFault *fault);
+
+/* Without pg_haops nothing enforces the rule on pglogical, so this takes that library out if the rule holds. */
+extern bool ha_quarantine_unload(const HaLocal *local, bool *unloaded, HaFault *fault);
 
 /* Lets the first member of a new cluster monitor, and use those settings of pg_haops that `create` was given. */
 extern bool ha_quarantine_found(const HaLocal *local, const HaSettingsWishes *wishes, bool with_etcd, HaFault *fault);

@@ -131,7 +131,8 @@ static bool
 refuse_root(HaFault *fault)
 {
 	return geteuid() != 0 ||
-		ha_fault(fault, "run the command as the user who owns the backups",
+		ha_fault(fault,
+				 "run the command as the owner of the backups; if that is root, first run chown -R postgres: on them",
 				 "cannot run as root, because the backup server could not read the files that root creates");
 }
 

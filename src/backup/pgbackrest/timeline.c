@@ -170,14 +170,15 @@ infer_timeline(const HaRepository *repository, const json_t *listing, const json
 		holds_everything(repository, listing, &line, known, foreign))
 		return highest;
 	known = last_successor(repository, listing, known, highest - 1);
-	ha_fault(fault,
-			 ha_path("choose --timeline %u if a restored copy has archived timeline %u, or --timeline %u if the cluster"
-					 " failed over or was recovered to it",
-					 (unsigned) known, (unsigned) highest, (unsigned) highest)
-				 .text,
-			 "the stanza \"%s\" has two diverging histories: the cluster's known history ends with timeline %u, but "
-			 "timeline %u does not begin at its end",
-			 repository->stanza.name, (unsigned) known, (unsigned) highest);
+	ha_fault(
+		fault,
+		ha_path("choose --timeline %u if you want commits from before timeline %u began, or if a restored copy has "
+				"archived that; or --timeline %u for what the cluster did after a failover or recovery",
+				(unsigned) known, (unsigned) highest, (unsigned) highest)
+			.text,
+		"the stanza \"%s\" has two diverging histories: the cluster's known history ends with timeline %u, but "
+		"timeline %u does not begin at its end",
+		repository->stanza.name, (unsigned) known, (unsigned) highest);
 	return 0;
 }
 

@@ -485,7 +485,7 @@ check_settings(Plan *plan, HaFault *fault)
 						fault)) &&
 		ha_settings_check_last_start(local, &plan->wishes, uses_files_alone(plan), fault) &&
 		ha_settings_check(local, true, fault) && (given.no_tls || ha_settings_check_tls(local, fault)) &&
-		check_losses(plan, fault) && (given.origin.is_recovered || ha_quarantine_check(local, &plan->wishes, fault)) &&
+		check_losses(plan, fault) && (given.origin.is_restored || ha_quarantine_check(local, &plan->wishes, fault)) &&
 		(given.initdb || ha_settings_check_address(local, &plan->wishes, ha_command_teller(), fault));
 }
 

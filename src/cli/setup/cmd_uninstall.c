@@ -215,6 +215,19 @@ remove_folder(const HaLocal *local)
 		ha_files_remove_tree(removed.text) && ha_files_sync_directory(local->data);
 }
 
+static bool
+unload_pglogical(const HaLocal *local, HaFault *fault)
+{
+	bool unloaded;
+
+	if (!ha_quarantine_unload(local, &unloaded, fault))
+		return false;
+	if (unloaded)
+		printf("shared_preload_libraries in postgresql.auto.conf leaves out pglogical, whose subscriptions\n"
+			   "would take the cluster's slots; remove that line when this server is the only primary\n");
+	return true;
+}
+
 /* Two primaries in one archive stop each other's archiving, and mislead a restore; two subscribers share a slot. */
 static bool
 leave_archive(const HaLocal *local, HaFault *fault)
@@ -224,7 +237,7 @@ leave_archive(const HaLocal *local, HaFault *fault)
 	printf("to protect the cluster, these are now off: %s;\n"
 		   "when this server is the only primary, remove their lines from postgresql.auto.conf, and restart it\n",
 		   ha_quarantine_describe(local->data).text);
-	return true;
+	return unload_pglogical(local, fault);
 }
 
 /* A base backup that has run is a server of its own (settings/server/copy.h), but has the member's lines and roles. */
@@ -241,7 +254,7 @@ uninstall_copy(const HaLocal *local, HaFault *fault)
 						local->data);
 	if (!ha_pgdata_control(local->programs, local->data, &control, fault) ||
 		(control.state == HA_CONTROL_SHUT_DOWN && !ha_setup_drop_roles(local, fault)) ||
-		!ha_settings_remove(local, fault))
+		!ha_settings_remove(local, fault) || !unload_pglogical(local, fault))
 		return false;
 	if (!remove_history_and_saved_config(local))
 		return ha_fault(fault, NULL, "could not write to \"%s\": %s", local->data, strerror(errno));
@@ -276,7 +289,7 @@ uninstall(HaFault *fault)
 			   !ha_files_write(ha_path("%s/" HA_PGDATA_SIGNAL_STANDBY, local.data).text, "", 0, 0600))
 		return ha_fault(fault, NULL, "could not write to \"%s\": %s", local.data, strerror(errno));
 	if (!ha_settings_remove(&local, fault) ||
-		!(last ? ha_setup_drop_roles(&local, fault) : leave_archive(&local, fault)))
+		!(last ? ha_setup_drop_roles(&local, fault) && unload_pglogical(&local, fault) : leave_archive(&local, fault)))
 		return false;
 	if (!remove_slots(&local) || !remove_history_and_saved_config(&local) || !remove_folder(&local))
 		return ha_fault(fault, NULL, "could not write to \"%s\": %s", local.data, strerror(errno));

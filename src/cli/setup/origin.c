@@ -13,7 +13,7 @@
 #define ORIGIN_FILE "pg_haops.restored"
 #define RECOVERED "recovered"
 
-/* A leader of release 1.2 has saved no list, but its other facts tell all except the channels. */
+/* A leader of release 1.2 has saved no list, but its other facts tell all except the channels' names. */
 static HaPath
 protection_of(const HaSaved *saved, bool had_backup_server)
 {
@@ -22,6 +22,8 @@ protection_of(const HaSaved *saved, bool had_backup_server)
 						  had_backup_server ? HA_PROTECTION_BACKUP_SERVER "," : "");
 	HaMember member;
 
+	if (ha_saved_fact(saved, "extensions").text[0] == '\0')
+		list = ha_path("%s" HA_PROTECTION_ANY_CHANNEL ",", list.text);
 	if (strtol(at_least.text, NULL, 10) > 0)
 		list = ha_path("%s" HA_PROTECTION_AT_LEAST "%s,", list.text, at_least.text);
 	for (const char *lines = saved->part[HA_SAVED_MEMBERS]; lines != NULL && ha_saved_next_member(&lines, &member);)

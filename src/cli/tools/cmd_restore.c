@@ -169,6 +169,13 @@ check_given(void)
 	return false;
 }
 
+/* Returns the directory for pg_wal that root has to give to the server's owner, or NULL. */
+static const char *
+wal_volume(const char *data)
+{
+	return given.wal != NULL && !given.dry_run && !ha_restore_is_inside(data, given.wal) ? given.wal : NULL;
+}
+
 /* ---- The plan ---- */
 
 static double
@@ -319,7 +326,7 @@ prepare_machine(const HaTarget *target, HaFault *fault)
 		directory = ha_machine_absolute(given.directory);
 		given.directory = directory.text;
 	}
-	if ((owner != NULL && given.wal != NULL && !given.dry_run && !ha_machine_hand_over(given.wal, owner, fault)) ||
+	if ((owner != NULL && wal_volume(cluster.places.data) != NULL && !ha_machine_hand_over(given.wal, owner, fault)) ||
 		!ha_server_prepare(&cluster.places, cluster.service, fault) ||
 		(is_remote && !ha_remote_begin(&remote, given.directory, target, given.dry_run, fault)) ||
 		!ha_machine_become_owner(&cluster.places, fault) || !ha_restore_cluster_check(&cluster, restore.use, fault) ||
@@ -521,7 +528,7 @@ become_owner(HaFault *fault)
 		HaPath tablespaces = given.tablespaces != NULL ? ha_machine_absolute(given.tablespaces) :
 														 ha_path("%s.tablespaces", data.text);
 
-		if (!ha_machine_lend((const char *const[]){data.text, tablespaces.text, given.wal}, owner, fault))
+		if (!ha_machine_lend((const char *const[]){data.text, tablespaces.text, wal_volume(data.text)}, owner, fault))
 			return false;
 		if (given.table == NULL)
 			ha_command_say("the restored server will belong to %s, who owns the repository", owner->pw_name);
@@ -578,7 +585,7 @@ ha_cmd_restore(int argc, char **argv)
 	}
 	if (given.dry_run || given.table != NULL || sends_archive())
 		return HA_EXIT_OK;
-	if (!given.recover_cluster)
+	if (restore.use == HA_RESTORE_COPY)
 		ha_command_say("\"%s\" is restored as a standalone server; it is stopped", given.data);
 	if (restore.use == HA_RESTORE_COPY)
 		ha_command_say("to protect the original cluster, these are off: %s; " HA_QUARANTINE_ADVICE,

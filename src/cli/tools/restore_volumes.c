@@ -17,18 +17,32 @@
 #define HELP_US (60 * HA_SECOND_US)
 #define CURRENT_VALUE "\ncurrent: "
 
+/* The server that is replaced may have a link of that name, so the last part of the path is not followed. */
+bool
+ha_restore_is_inside(const char *data, const char *path)
+{
+	HaPath parent = ha_path("%s", path);
+	HaPath inside = ha_path("%s/", ha_machine_absolute(data).text);
+
+	return strncmp(ha_path("%s/", ha_machine_absolute(dirname(parent.text)).text).text, inside.text,
+				   strlen(inside.text)) == 0;
+}
+
 /* A link to a configuration file is left out, because the saved configuration takes its place. */
 static bool
 add_link(HaRestoreLinks *links, const char *data, const char *name, const char *target, HaFault *fault)
 {
-	HaPath parent = ha_path("%s", target);
-	HaPath last = parent;
+	HaPath last = ha_path("%s", target);
+	bool is_old = strcmp(ha_machine_absolute(ha_path("%s/%s", data, name).text).text,
+						 ha_machine_absolute(target).text) == 0;
 
-	/* The server that is replaced may have a link of that name, which must not be followed here. */
-	if (strstr(name, ".conf") != NULL ||
-		(strcmp(ha_machine_absolute(dirname(parent.text)).text, ha_machine_absolute(data).text) == 0 &&
-		 strcmp(basename(last.text), name) == 0))
+	if (strstr(name, ".conf") != NULL || (ha_restore_is_inside(data, target) && strcmp(basename(last.text), name) == 0))
 		return true;
+	if (ha_restore_is_inside(data, ha_path("%s/x", target).text))
+		return ha_fault(fault, NULL, "the directory \"%s\" for %s lies inside the data directory", target, name);
+	if (is_old && !ha_files_is_empty(target))
+		return ha_fault(fault, "do not empty it; specify another directory on that volume with --wal-directory",
+						"\"%s\" holds the %s of the server that --replace keeps", target, name);
 	if (links->count == HA_RESTORE_LINKS_MAX)
 		return ha_fault(fault, NULL, "pgBackRest's link-map has more than %d entries", HA_RESTORE_LINKS_MAX);
 	links->link[links->count].name = ha_path("%s", name);

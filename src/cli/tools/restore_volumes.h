@@ -20,6 +20,8 @@ typedef struct HaRestoreLinks
 	} link[HA_RESTORE_LINKS_MAX];
 } HaRestoreLinks;
 
+extern bool ha_restore_is_inside(const char *data, const char *path);
+
 /*
  * Collects the links, and checks that their targets are free. `wal` is the value of --wal-directory, or NULL.
  * `repository` is given if pgBackRest's link-map counts, which is meant for a member and not for a copy.

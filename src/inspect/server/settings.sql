@@ -10,14 +10,15 @@ COMMENT ON FUNCTION haops_internal.setting_is_own(text) IS
 'whether a setting belongs to one machine, as for pg_haops config diff';
 
 -- Left out are settings of a session and those that can contain a secret. A value that the monitor's own session has
--- brought along, or that pg_haops holds, says nothing: it is null.
+-- brought along, or that pg_haops holds, says nothing: it is null. So is one from a file that stays out of backups.
 CREATE FUNCTION haops_internal.settings_query() RETURNS text
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT $query$
 		SELECT pg_catalog.json_object_agg(s.name, CASE WHEN s.source NOT IN ('client', 'override', 'user',
-			'database user') THEN s.reset_val END ORDER BY s.name)
+			'database user') AND coalesce(s.sourcefile, '') NOT LIKE '%.unsaved.conf'
+			THEN s.reset_val END ORDER BY s.name)
 		FROM pg_catalog.pg_settings s
 		WHERE s.context <> 'internal' AND s.name !~ '^transaction_' AND s.name <> ALL (ARRAY[
 			'application_name', 'client_encoding', 'pg_haops.orders_number', 'primary_conninfo', 'restore_command',

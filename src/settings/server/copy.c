@@ -82,15 +82,17 @@ keep_read_only(void)
 static void
 begin_quarantine(void)
 {
+	const char *unset = ha_quarantine_unset_value(DataDir);
 	char share[MAXPGPATH];
 
 	get_share_path(my_exec_path, share);
 	for (const HaQuarantineRule *rule = ha_quarantine_rules; rule->setting != NULL; rule++)
 	{
+		const char *value = GetConfigOption(rule->setting, true, false);
 		HaFault fault;
 
 		if (!ha_quarantine_applies(rule, shared_preload_libraries_string, share,
-								   GetConfigOption(rule->setting, true, false)))
+								   value != NULL && value[0] != '\0' ? value : unset))
 			continue;
 		if (!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, ha_quarantine_line(rule).text, &fault))
 			ereport(FATAL, (errmsg("pg_haops: %s", fault.text)));

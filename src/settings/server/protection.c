@@ -8,6 +8,7 @@
 #include <glob.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/files.h"
 #include "pgtools/pure/saved_config.h"
 #include "replication/server/shmem.h"
@@ -17,8 +18,9 @@
 #include "status/pure/members.h"
 #include "status/pure/protection.h"
 
+#define SAY_AGAIN_US (2 * HA_SECOND_US)
 #define LIST_BYTES_MAX 65536
-#define EVENT_BYTES_MAX 200 /* The items that do not fit are named when others are back. */
+#define EVENT_BYTES_MAX (HA_EVENT_TEXT_SIZE - 80) /* The items that do not fit are named when others are back. */
 
 static void
 add_channels(StringInfo list)
@@ -74,7 +76,9 @@ strike_off(char *file, const HaStatus *status)
 		item += strspn(item, " \t");
 		if (item[0] == '\0' || strstr(psprintf("\n%s", lines->data), psprintf("\n%s\n", item)) != NULL)
 			continue;
-		if (strstr(present, psprintf(",%s,", item)) != NULL)
+		if (strstr(present, psprintf(",%s,", item)) != NULL ||
+			(strcmp(item, HA_PROTECTION_ANY_CHANNEL) == 0 && strstr(present, "," HA_PROTECTION_CHANNEL) != NULL) ||
+			(status->config.k_min > 0 && strncmp(item, HA_PROTECTION_AT_LEAST, strlen(HA_PROTECTION_AT_LEAST)) == 0))
 		{
 			changed = true;
 			continue;
@@ -95,7 +99,9 @@ ha_protection_look(void)
 {
 	static HaStatus status;
 	static bool is_complete = false; /* The log is known to name nothing. */
+	static HaUs again_us = 0;
 	const char *missing = "";
+	HaEventRecord event;
 	HaEventList *events;
 	char *file;
 
@@ -108,10 +114,14 @@ ha_protection_look(void)
 	events = ha_status_leads(&status) ? palloc(sizeof(HaEventList)) : NULL;
 	if (events == NULL || !ha_shmem_events(events))
 		return;
-	if (strcmp(ha_members_missing((HaEventLog){.count = events->count, .record = events->record}).text, missing) == 0)
+
+	/* An event does not keep every character, so both sides of the comparison have been one. */
+	event = HA_EVENT(missing[0] != '\0' ? HA_EV_UNPROTECTED : HA_EV_PROTECTED, missing);
+	if (strcmp(ha_members_missing((HaEventLog){.count = events->count, .record = events->record}).text,
+			   ha_members_missing((HaEventLog){.count = 1, .record = &event}).text) == 0)
 		is_complete = missing[0] == '\0';
-	else
-		(void) ha_shmem_say(HA_EVENT(missing[0] != '\0' ? HA_EV_UNPROTECTED : HA_EV_PROTECTED, missing));
+	else if (ha_clock_boot_us() >= again_us && ha_shmem_say(event))
+		again_us = ha_clock_boot_us() + SAY_AGAIN_US;
 }
 
 const char *

@@ -244,9 +244,16 @@ ha_saved_record_look(bool reloaded)
 	static HaVersion saved_version;
 	static XLogRecPtr saved_checkpoint = InvalidXLogRecPtr;
 	static HaUs due_us = 0;
+	static bool has_looked = false;
 	HaGateView view;
 	XLogRecPtr checkpoint;
 
+	if ((reloaded || !has_looked) && ha_shown_exposed_file() != NULL)
+		ereport(WARNING,
+				errmsg("pg_haops: \"%s\" lies in the data directory, so backups and new members get a copy of it",
+					   ha_shown_exposed_file()),
+				errhint("Move the file out of the data directory."));
+	has_looked = true;
 	due_us = reloaded ? 0 : due_us;
 	if (RecoveryInProgress() || ha_gate_look(&view) != HA_GATE_OPEN || !ha_shmem_status(&status) ||
 		ha_config_member(&status.config, status.id) == NULL)

@@ -305,7 +305,7 @@ ha_shown_places(void)
 		char *words = psprintf("%s = %s", line->name, line->value);
 		HaSpan span = {words, (int) strlen(words)};
 
-		unsaved = unsaved || ha_shown_is_unsaved(line);
+		unsaved = unsaved || (ha_shown_is_unsaved(line) && !lies_inside(line->filename));
 		if (ha_conf_is_own(span) || ha_shown_is_unsaved(line) || is_in(line, HA_LEDGER_FILE) ||
 			is_in(line, HA_LOCAL_SERVER_CONF))
 			continue;
@@ -314,6 +314,16 @@ ha_shown_places(void)
 	}
 	return psprintf("%s%s%s%s%s", text, private ? " private" : "", outside ? " includes" : "",
 					unsaved ? " unsaved" : "", trusts_behind_socket() ? " trusts" : "");
+}
+
+const char *
+ha_shown_exposed_file(void)
+{
+	const ConfigVariable *line = ha_shown_read_files();
+
+	while (line != NULL && !(ha_shown_is_unsaved(line) && lies_inside(line->filename)))
+		line = line->next;
+	return line != NULL ? line->filename : NULL;
 }
 
 const char *

@@ -44,6 +44,9 @@ extern const ConfigVariable *ha_shown_read_files(void);
 /* This function tells whether the line stands in a file that is neither saved nor copied to a joining member. */
 extern bool ha_shown_is_unsaved(const ConfigVariable *line);
 
+/* This function returns such a file that lies in the data directory, and so in every base backup; NULL = none. */
+extern const char *ha_shown_exposed_file(void);
+
 /* What the files say of a setting, which a promotion reloads; else its present value. */
 extern const char *ha_shown_after_reload(const ConfigVariable *files, const char *name);
 extern bool ha_shown_will_be_on(const ConfigVariable *files, const char *name);

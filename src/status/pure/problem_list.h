@@ -175,6 +175,10 @@
 	  "the alert channel %1 was lost in the recovery, so it gets no alerts", \
 	  "告警通道 %1 在恢复时丢失，收不到任何告警", "add it again with pg_haops channel add %1\n" HA_PROBLEM_DISMISS, \
 	  "用 pg_haops channel add %1 重新添加\n" HA_PROBLEM_DISMISS_ZH) \
+	X(MISSING_CHANNELS, "missing_since_recovery", WARNING, \
+	  "backups contain no alert channels, so the recovered cluster sends no alerts", \
+	  "备份中不含告警通道，恢复后的集群不会发送任何告警", "add them with pg_haops channel add\n" HA_PROBLEM_DISMISS, \
+	  "用 pg_haops channel add 添加告警通道\n" HA_PROBLEM_DISMISS_ZH) \
 	X(MISSING_BACKUP_SERVER, "missing_since_recovery", WARNING, \
 	  "no backup server has connected since the recovery, so new commits are not backed up", \
 	  "恢复之后还没有备份服务器连接，新的提交没有备份", \
@@ -185,7 +189,7 @@
 	  "原集群使用 etcd 作为仲裁者，恢复后的集群尚未使用", "run pg_haops consensus etcd\n" HA_PROBLEM_DISMISS, \
 	  "运行 pg_haops consensus etcd\n" HA_PROBLEM_DISMISS_ZH) \
 	X(MISSING_AT_LEAST, "missing_since_recovery", WARNING, \
-	  "unlike the lost cluster, this one does not insist on %1 synchronous standbys", \
+	  "the lost cluster had a minimum of %1 for synchronous standbys, and the recovered one has none", \
 	  "原集群要求至少 %1 个同步备库，恢复后的集群尚无此要求", \
 	  "when the standbys have joined, run pg_haops sync %2 --at-least %1\n" HA_PROBLEM_DISMISS, \
 	  "备库加入后运行 pg_haops sync %2 --at-least %1\n" HA_PROBLEM_DISMISS_ZH) \

@@ -10,6 +10,7 @@
 #define HA_PROTECTION_ETCD "etcd"
 #define HA_PROTECTION_AT_LEAST "--at-least "
 #define HA_PROTECTION_CHANNEL "channel "
+#define HA_PROTECTION_ANY_CHANNEL "any channel" /* Release 1.2 has not saved their names. */
 #define HA_PROTECTION_FILE "file "
 
 #endif

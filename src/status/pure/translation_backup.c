@@ -51,6 +51,8 @@ const HaTranslation ha_translations_backup[] = {
 	{"its folder is gone", "备份目录已不存在"},
 	{"the parent backup is missing", "父备份缺失"},
 	{"the backup on which it builds is damaged", "父备份已损坏"},
+	{"the backup ends in WAL that a failover or a recovery discarded",
+	 "备份的结束位置位于故障切换或恢复时被丢弃的 WAL 中"},
 	{"the backup ends in WAL that a failover discarded", "备份的结束位置位于故障切换时被丢弃的 WAL 中"},
 	{"WAL written during the backup is missing from the archive", "归档中缺少备份期间产生的 WAL"},
 	{"the backup belongs to another cluster: its system identifier differs", "备份属于另一个集群：系统标识符不同"},

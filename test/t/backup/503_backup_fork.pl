@@ -40,7 +40,8 @@ cmp_ok(scalar(() = glob "$repository/aside/*/*"), '>=', 3, 'and kept');
 is_deeply([ map { $_->{state} } grep { $_->{backup} eq $behind->{backup} } @{ $backup->catalog->{backups} } ],
 	['behind_fork'], 'the later backup does not count');
 is($backup->ask_at('latest', $rows), 'both,new', "the latest state is the new leader's");
-is($backup->ask_at($lost, $rows), 'both', 'a moment of the lost time has no lost row');
+my ($present) = $backup->ask_at($lost, $rows) =~ /^refused: .*specify --aside \S+ .*or use --to (\S+)/s;
+is($backup->ask_at($present // 'none', $rows), 'both', 'a moment of the lost time needs a choice of its history');
 
 my @aside = ('--aside', File::Basename::basename((glob "$repository/aside/*")[0]));
 is($backup->ask_at($_, $rows, @aside), 'both,old', "what was lost can be had back: $_") for 'latest', $lost;

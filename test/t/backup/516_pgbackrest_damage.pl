@@ -134,7 +134,7 @@ $backup->until_sql("SELECT state = 'behind_fork' FROM haops.backups WHERE backup
 until_listed();
 $backup->stop;
 is($backup->ask_at('latest', $rows), 'both,new', "the latest state is the new leader's");
-my ($present) = $backup->ask_at($lost, $rows) =~ /^refused: .*add --timeline \d+ .*or use --to (\S+)/s;
+my ($present) = $backup->ask_at($lost, $rows) =~ /^refused: .*specify --timeline \d+ .*or use --to (\S+)/s;
 is($backup->ask_at($present // 'none', $rows), 'both', 'a moment of the lost time needs a choice of its history');
 is($backup->drill->{verdict}, 'passed', 'a drill passes across the fork');
 without(archived($begun), sub { fails('the first segment of the new timeline is missing', qr/$begun/) });

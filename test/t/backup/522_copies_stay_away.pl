@@ -113,6 +113,9 @@ subtest 'a base backup' => sub {
 		'its log says what is off, and how to turn it on');
 	ok($cluster->until_logged('plain', qr/subscriptions of pglogical are off in this copy/), 'pglogical has tried');
 	$cluster->run_ok('pg_ctl', '-D', "$dir/plain", 'stop');
+	$cluster->run_ok(qw(pg_haops uninstall --data), "$dir/plain");
+	is($cluster->run_ok(qw(postgres -C shared_preload_libraries -D), "$dir/plain"), "pg_cron\n",
+		'without pg_haops, pglogical is not loaded either');
 };
 
 subtest 'a restore' => sub {
@@ -135,12 +138,14 @@ subtest 'a cluster for tests' => sub {
 	my @place = map { [ '--data', "$dir/$_", '--name', $_, '--address', $cluster->place($_, 'port'), '--peer',
 		$cluster->place($_, 'peer') ] } qw(t1 t2);
 
-	like(($backup->run(qw(restore --to latest --as-cluster), @{ $place[0] }, '--', '--log', "$dir/t1.log"))[2],
+	like(($backup->run(qw(restore --to latest --as-cluster), @{ $place[0] }, '--', '--log', "$dir/t1.log",
+		'--set', 'pg_haops.on_promote=/bin/true'))[2],
 		qr/turns these off.*subscriptions.*poolers/, 'says so');
 	$cluster->run_ok(qw(pg_haops join --start), @{ $place[1] }, '--key', "$dir/t1/pg_haops/pgsql_tmp/key", '--through',
 		$cluster->place('t1', 'peer'), '--log', "$dir/t2.log");
 	$cluster->run_ok(qw(pg_haops switchover --to t2 --data), "$dir/t1");
 	stays_away('t2');
+	is($cluster->sql('t2', 'SHOW pg_haops.on_promote'), '/bin/true', 'it has its own hook');
 	is($cluster->sql('t2', 'SHOW pg_haops.monitor'), 'on', 'it monitors itself');
 };
 

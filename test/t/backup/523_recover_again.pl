@@ -6,7 +6,7 @@ use Test::More;
 use HaBackup;
 
 HaOps::shorten(DATABASE_SCAN => 500);
-my $cluster = HaOps->new(nodes => 2, sync => 1, options => $HaBackup::QUICK);
+my $cluster = HaOps->new(nodes => 2, sync => 1, options => $HaBackup::QUICK . 'pg_haops.settings_interval = 1s');
 my $backup = HaBackup->new($cluster);
 my $dir = $cluster->dir;
 my @place = ('--name', 'n1', '--address', $cluster->place('n1', 'port'), '--peer', $cluster->place('n1', 'peer'));
@@ -40,9 +40,13 @@ sub add_channel
 
 sub keep_secret
 {
-	HaBackup::write_file($secrets, "shop.token = 'hush-hush'\n");
-	append("$dir/n1/postgresql.conf", "include_if_exists '$secrets'\n");
-	return $backup->sql('SELECT pg_reload_conf()');
+	HaBackup::write_file($secrets, "pg_haops.on_demote = '/bin/true hush-hush'\n");
+	for my $name (@_)
+	{
+		append("$dir/$name/postgresql.conf", "include_if_exists '$secrets'\n");
+		$cluster->sql($name, 'SELECT pg_reload_conf()');
+	}
+	return;
 }
 
 sub serve_again
@@ -55,7 +59,7 @@ sub serve_again
 
 $backup->start('--drill-every', 'never');
 add_channel();
-keep_secret();
+keep_secret(qw(n1 n2));
 ha(qw(sync 1 --at-least 1));
 $backup->until_good(1);
 $backup->sql($_) for 'CREATE DATABASE odd', "UPDATE pg_database SET datctype = 'xx_YY' WHERE datname = 'odd'";
@@ -69,10 +73,13 @@ my $early = $backup->now;
 $backup->sql('INSERT INTO t SELECT FROM generate_series(1, 500)');
 my $good = $backup->now;
 $backup->sql('DELETE FROM t');
+$backup->until_sql("SELECT min(taken_at) > '$good' FROM haops_internal.member_settings", 'the settings are sampled');
 $backup->until_received;
-is($backup->sql('SHOW shop.token'), 'hush-hush', 'the leader has a secret');
+like($backup->sql('SHOW pg_haops.on_demote'), qr/hush-hush/, 'the members have a secret');
+is($backup->sql("SELECT count(*) FROM haops_internal.member_settings WHERE taken_at > '$with_odd_locale'
+	AND settings::text !~ 'hush'"), 2, 'which the samples of their settings leave out');
 is(($cluster->run(qw(grep -rl hush-hush), $backup->dir, "$dir/n1", "$dir/n2"))[1], '',
-	'which is in no WAL, member or backup');
+	'and which is in no WAL, member or backup');
 $backup->stop;
 $cluster->power_off($_) for qw(n2 n1);
 unlink $secrets;
@@ -92,6 +99,9 @@ subtest 'the machine is checked first' => sub {
 		'a copy gets a warning');
 };
 
+$backup->ask_at($early, $count);
+like($backup->{said}, qr/these are off: .*on_demote/, 'a copy is safe from a hook in a file that may come later');
+
 subtest 'the first recovery' => sub {
 	like(recover($backup->dir, $early, '--wal-directory', "$dir/wal", '--', qw(--set work_mem=wrong)),
 		qr/continue with/, 'fails at its last step');
@@ -109,13 +119,17 @@ subtest 'the first recovery' => sub {
 	$backup->until_good(2);
 	like($backup->log, qr/starting a full backup: the cluster was recovered/, 'the first backup starts by itself');
 	add_channel();
-	keep_secret();
+	keep_secret('n1');
 	$cluster->stop('n1');
 	$cluster->start('n1');
 	ok($cluster->until_true(sub { ha('status') =~ /at-least/ && ha('status') !~ /channel|backup server|unsaved/ },
 		'the list shrinks'), 'what is back is no longer named, and the rest outlasts a restart');
+	HaBackup::write_file("$dir/n1/pg_haops.missing", join '', map { "file 密码$_.unsaved.conf\n" } 1 .. 20);
+	$cluster->until_logged('n1', qr/still lacks: file .*1\.unsaved/);
+	$cluster->pass_time(5);
+	is(scalar(() = $cluster->log_of('n1') =~ /still lacks: file .*1\.unsaved/g), 1, 'a long list is announced once');
 	HaBackup::write_file("$dir/n1/pg_haops.missing", "\r\n");
-	ok($cluster->until_true(sub { ha('status') !~ /at-least/ }, 'it is dismissed'), 'an item can be dismissed');
+	ok($cluster->until_true(sub { ha('status') !~ /at-least|unsaved/ }, 'it is dismissed'), 'an item can be dismissed');
 };
 
 my $later = $backup->sql('INSERT INTO t DEFAULT VALUES RETURNING 1') && $backup->now;
@@ -125,7 +139,7 @@ $cluster->power_off('n1');
 my ($aside) = map { $_->{option} =~ /^--aside (.*)/ } @{ $backup->catalog->{other_histories} };
 
 subtest 'a time on two timelines' => sub {
-	my $choice = qr/error: .*abandoned.*add --aside $aside .*or use --to (\w+\/\w+)/s;
+	my $choice = qr/error: .*abandoned.*specify --aside $aside .*or use --to (\w+\/\w+)/s;
 
 	like(($backup->run('backups'))[1], qr/set aside.*\n  --aside $aside  has commits from/, 'backups lists it');
 	like(($backup->run('backups', '--commits', $early))[2], qr/not listed.*--aside $aside/, 'so does --commits');

@@ -66,10 +66,13 @@ archive_and_lose();
 
 my ($timeline) = map { $_->{option} =~ /^--timeline (\d+)/ } @{ $backup->catalog->{other_histories} };
 ok($timeline, 'backups lists the abandoned timeline');
-like(recover($good, @$_), qr/error: .*abandoned.*add --timeline $timeline /s, "the second one is refused with $_->[0]")
+like(recover($good, @$_), qr/error: .*abandoned.*specify --timeline $timeline /s, "the second one is refused with $_->[0]")
   for \@stanza, [ '--dir', $backup->dir ];
+like(recover($good, @stanza, '--timeline', $timeline + 2),
+	qr/error: .*abandoned.*specify --timeline $timeline /s,
+	'and with the timeline of the first recovery');
 is($backup->ask_at($early, $count), 100, 'a time before the fork is not in doubt');
-like(recover($good, @stanza, '--timeline', $timeline), qr/cannot use directory "$dir\/wal"/, 'the old WAL is kept');
+like(recover($good, @stanza, '--timeline', $timeline), qr/"$dir\/wal" holds the pg_wal of/, 'the old WAL is kept');
 note recover($good, @stanza, '--timeline', $timeline, '--wal-directory', "$dir/n1/pg_wal");
 is($cluster->until_writable(60, 'n1') && $backup->sql($count), 600, '--timeline gives the rows of that time');
 done_testing();
