@@ -66,8 +66,8 @@ archive_and_lose();
 
 my ($timeline) = map { $_->{option} =~ /^--timeline (\d+)/ } @{ $backup->catalog->{other_histories} };
 ok($timeline, 'backups lists the abandoned timeline');
-like(recover($good, @$_), qr/error: .*abandoned.*specify --timeline $timeline /s, "the second one is refused with $_->[0]")
-  for \@stanza, [ '--dir', $backup->dir ];
+like(recover($good, @$_), qr/error: .*abandoned.*specify --timeline $timeline /s,
+	"the second one is refused with $_->[0]") for \@stanza, [ '--dir', $backup->dir ];
 like(recover($good, @stanza, '--timeline', $timeline + 2),
 	qr/error: .*abandoned.*specify --timeline $timeline /s,
 	'and with the timeline of the first recovery');

@@ -168,6 +168,7 @@ subtest 'the automatic switchover' => sub {
 
 	$proxied->set_password('wrong');
 	rename($map, "$map.away") or die $!;
+	$c->run(qw(psql -X postgres -c SELECT -h), $c->dir, '-p', $c->node($old)->{port});    # A failed login reveals it.
 	$c->until_writable(undef, $c->others($old));
 	rename("$map.away", $map) or die $!;
 	write_through($plain);
