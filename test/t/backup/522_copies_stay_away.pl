@@ -43,7 +43,7 @@ sub contacted
 		push @names, $name if $count;
 	}
 	$logins = () = $publisher->log_of('n1') =~ /replication connection authorized/g;
-	return sort @names, $logins > $before ? 'publisher' : ();
+	return @names, $logins > $before ? 'publisher' : ();
 }
 
 # Gives a running copy cause to archive and to notify, and the time to do so.

@@ -40,8 +40,10 @@ sub add_channel
 
 sub keep_secret
 {
+	my @names = @_;
+
 	HaBackup::write_file($secrets, "pg_haops.on_demote = '/bin/true hush-hush'\n");
-	for my $name (@_)
+	for my $name (@names)
 	{
 		append("$dir/$name/postgresql.conf", "include_if_exists '$secrets'\n");
 		$cluster->sql($name, 'SELECT pg_reload_conf()');
