@@ -46,6 +46,11 @@ neighbour_plans(PG_FUNCTION_ARGS)
 }
 
 static void
+ignore(SIGNAL_ARGS)
+{
+}
+
+static void
 on_terminate(SIGNAL_ARGS)
 {
 	terminated = true;
@@ -58,7 +63,7 @@ neighbour_main(Datum arg)
 	static Port empty;
 
 	pqsignal(SIGTERM, on_terminate);
-	pqsignal(SIGINT, SIG_IGN); /* as pg_cron's launcher does */
+	pqsignal(SIGINT, ignore); /* as pg_cron's launcher does */
 	BackgroundWorkerUnblockSignals();
 	BackgroundWorkerInitializeConnection("postgres", NULL, 0);
 	MyProcPort = &empty;
