@@ -176,6 +176,17 @@ SELECT index, warnings FROM haops.redundant_indexes WHERE warnings IS NOT NULL O
 SELECT drop_statement FROM haops.redundant_indexes WHERE schema LIKE 'ix%' ORDER BY index COLLATE "C";
 SELECT create_statement FROM haops.redundant_indexes WHERE schema LIKE 'ix%' ORDER BY index COLLATE "C";
 
+-- The short way for simple indexes gives the same statements, also if the session's path contains their collation.
+BEGIN;
+CREATE COLLATION ix.own FROM "C";
+CREATE TABLE ix.ix29 (a text, b int);
+CREATE INDEX ix29_a ON ix.ix29 (a COLLATE ix.own);
+CREATE INDEX ix29_ab ON ix.ix29 (a COLLATE ix.own, b);
+SET LOCAL search_path = ix;
+SELECT index, create_statement FROM haops.redundant_indexes
+WHERE "table" = 'ix29' OR create_statement IS DISTINCT FROM haops_internal.index_undo(index_relation);
+ROLLBACK;
+
 -- What is dropped comes back as it was; then the same indexes are redundant again.
 CREATE TABLE public.before AS
 SELECT index, verdict, drop_statement, create_statement FROM haops.redundant_indexes WHERE schema LIKE 'ix%';

@@ -52,8 +52,10 @@ AS $checks$ VALUES
 	FROM haops_internal.redundant_indexes WHERE verdict = 'redundant'
 		AND bytes > (SELECT haops_internal.size_floor('index')) $q$),
 (504, 'unused_indexes', NULL, $q$
-	WITH u AS MATERIALIZED (SELECT * FROM haops_internal.unused_indexes
-		WHERE bytes > (SELECT haops_internal.size_floor('index')))
+	WITH u AS MATERIALIZED (SELECT * FROM haops_internal.unused_indexes WHERE index_relation = ANY (ARRAY(
+		SELECT indexrelid FROM pg_index -- A condition on bytes would be checked only after all other work.
+		WHERE NOT indisunique
+			AND haops_internal.index_bytes(indexrelid) > (SELECT haops_internal.size_floor('index')))))
 	SELECT 'info' AS severity, format('%I.%I', schema, index) AS object,
 		haops_internal.msg('index.on_table', pg_size_pretty(bytes), "table",
 			haops_internal.msg_join('; ', why, haops_internal.msg_list(warnings), haops_internal.standbys_wait()))
@@ -191,8 +193,8 @@ AS $checks$ VALUES
 			THEN format('REINDEX DATABASE CONCURRENTLY %I', d.datname) END AS fix,
 		NULL AS undo, 2 AS weight
 	FROM pg_database d CROSS JOIN LATERAL (SELECT pg_database_collation_actual_version(d.oid) AS actual) AS v
-	CROSS JOIN (SELECT haops_internal.lack_of_space(sum(s.index_bytes)) AS lack
-		FROM haops_internal.table_sizes() s) AS l
+	CROSS JOIN LATERAL (SELECT haops_internal.lack_of_space(sum(s.index_bytes)) AS lack
+		FROM haops_internal.table_sizes() s WHERE d.datname = current_database() AND d.datcollversion <> v.actual) AS l
 	WHERE d.datcollversion <> v.actual AND NOT pg_is_in_recovery()
 	UNION ALL
 	SELECT 'warning', haops_internal.msg('object.collation', quote_ident(n.nspname), c.collname),

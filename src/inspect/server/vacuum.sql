@@ -4,7 +4,7 @@ CREATE FUNCTION haops_internal.autovacuum_limits(
 	OUT relation oid, OUT enabled boolean, OUT dead_limit double precision, OUT insert_limit double precision,
 	OUT analyze_limit double precision, OUT freeze_limit bigint)
 RETURNS SETOF record
-LANGUAGE SQL STABLE PARALLEL RESTRICTED ROWS 1000
+LANGUAGE SQL STABLE PARALLEL RESTRICTED ROWS 100000
 SET search_path = pg_catalog, pg_temp
 AS $$
 	WITH setting AS MATERIALIZED (
@@ -20,11 +20,12 @@ AS $$
 			current_setting('autovacuum_freeze_max_age')::bigint AS freeze_age),
 	option AS (
 		SELECT c.oid, greatest(c.reltuples, 0)::float8 AS rows, c.relkind,
-			(SELECT jsonb_object_agg(o.option_name, o.option_value)
-				FROM pg_options_to_table(coalesce(c.reloptions, m.reloptions)) o) AS own
+			CASE WHEN coalesce(c.reloptions, m.reloptions) IS NOT NULL THEN (
+				SELECT jsonb_object_agg(o.option_name, o.option_value)
+				FROM pg_options_to_table(coalesce(c.reloptions, m.reloptions)) o) END AS own
 		FROM pg_class c
-		LEFT JOIN pg_class m ON c.relkind = 't' AND m.reltoastrelid = c.oid
-		WHERE c.relkind IN ('r', 'm', 't', 'p'))
+		LEFT JOIN pg_class m ON c.relkind = 't' AND m.reltoastrelid = c.oid AND m.reloptions IS NOT NULL
+		WHERE c.relkind IN ('r', 'm', 't', 'p') OFFSET 0)
 	SELECT o.oid, s.enabled AND coalesce((o.own ->> 'autovacuum_enabled')::boolean, true),
 		least(coalesce((o.own ->> 'autovacuum_vacuum_threshold')::float8, s.dead_base)
 			+ coalesce((o.own ->> 'autovacuum_vacuum_scale_factor')::float8, s.dead_scale) * o.rows,
@@ -115,7 +116,7 @@ CREATE VIEW haops_internal.autovacuum_queue AS
 				WHEN NOT l.enabled THEN haops_internal.msg('vacuum.disabled') END AS note
 		FROM pg_catalog.pg_class c
 		JOIN haops_internal.autovacuum_limits() l ON l.relation = c.oid
-		LEFT JOIN pg_catalog.pg_class m ON c.relkind = 't' AND m.reltoastrelid = c.oid
+		LEFT JOIN pg_catalog.pg_class m ON c.relkind = 't' AND m.reltoastrelid = c.oid AND m.reltoastrelid <> 0
 		JOIN pg_catalog.pg_namespace n ON n.oid = coalesce(m.relnamespace, c.relnamespace)
 		CROSS JOIN LATERAL (
 			SELECT greatest(pg_catalog.pg_stat_get_last_vacuum_time(c.oid),
@@ -132,7 +133,8 @@ CREATE VIEW haops_internal.autovacuum_queue AS
 				CASE WHEN c.relkind = 'p' OR c.reltuples > 1.01 * t.inserted AND t.last_vacuum IS NULL
 						AND t.last_analyze IS NULL AND t.dead <= l.dead_limit THEN NULL
 					ELSE t.dead END AS dead_rows) AS s
-		WHERE c.relpersistence <> 't' AND n.nspname NOT IN ('haops', 'haops_internal')) AS q
+		WHERE c.relkind IN ('r', 'm', 't', 'p') AND c.relpersistence <> 't'
+			AND n.nspname NOT IN ('haops', 'haops_internal')) AS q
 	LEFT JOIN pg_catalog.pg_stat_progress_vacuum p ON p.relid = q.relation
 		AND p.datname = pg_catalog.current_database()
 	WHERE q.due <> '{}' OR p.pid IS NOT NULL OR (q.dead_rows IS NULL AND q.note ->> 0 = 'vacuum.statistics_lost');

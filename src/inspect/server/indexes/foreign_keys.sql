@@ -64,7 +64,7 @@ CREATE VIEW haops_internal.unindexed_foreign_keys AS
 	-- Keys of partitioned tables without an index of their own, with the keys of their partitions.
 	WITH RECURSIVE part AS (
 		SELECT k.oid AS root, k.oid FROM pg_catalog.pg_constraint k
-		JOIN pg_catalog.pg_class t ON t.oid = k.conrelid AND t.relkind = 'p'
+		JOIN pg_catalog.pg_partitioned_table t ON t.partrelid = k.conrelid
 		WHERE k.contype = 'f' AND k.conparentid = 0 AND NOT EXISTS (
 			SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = k.conrelid
 				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop, false))
@@ -95,13 +95,23 @@ CREATE VIEW haops_internal.unindexed_foreign_keys AS
 		SELECT root, pg_catalog.sum(rows_estimated)::bigint AS rows_estimated,
 			pg_catalog.array_agg(oid) FILTER (WHERE NOT has_plain) AS tables,
 			pg_catalog.bool_or(has_alike) AS takes_over, pg_catalog.min(unfinished) AS unfinished
-		FROM leaf GROUP BY root HAVING pg_catalog.bool_or(lacks))
+		FROM leaf GROUP BY root HAVING pg_catalog.bool_or(lacks)),
+	-- The keys are chosen first, because writing their statements takes longer. OFFSET 0 keeps the planner from reading
+	-- a whole catalog for one row.
+	unserved AS MATERIALIZED (
+		SELECT k.oid, k.conname, k.conrelid, k.conkey, k.confrelid, k.confkey, k.conpfeqop
+		FROM pg_catalog.pg_constraint k WHERE k.contype = 'f' AND k.conparentid = 0
+			-- A key that is not enforced (PostgreSQL 18) needs no index.
+			AND (k.convalidated OR coalesce((pg_catalog.to_jsonb(k) ->> 'conenforced')::boolean, true))
+			AND NOT EXISTS (
+				SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = k.conrelid AND i.indkey[0] = ANY (k.conkey)
+					-- A unique one on some of the columns finds one row at most.
+					AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop,
+						i.indisunique AND (i.indkey::smallint[])[0:i.indnkeyatts - 1] <@ k.conkey) OFFSET 0))
 	SELECT n.nspname AS schema, t.relname AS "table", k.conname AS constraint,
-		(SELECT pg_catalog.array_agg(a.attname ORDER BY p.place) FROM pg_catalog.unnest(k.conkey)
-			WITH ORDINALITY AS p (attnum, place)
-			JOIN pg_catalog.pg_attribute a ON a.attrelid = k.conrelid AND a.attnum = p.attnum) AS columns,
-		rn.nspname AS referenced_schema, r.relname AS referenced_table,
-		coalesce(l.rows_estimated, haops_internal.rows_estimated(t.*)) AS rows_estimated,
+		key.columns, rn.nspname AS referenced_schema, r.relname AS referenced_table,
+		coalesce(l.rows_estimated, CASE WHEN t.reltuples > 0 THEN t.reltuples::bigint
+			ELSE haops_internal.rows_estimated(t.*) END) AS rows_estimated,
 		pg_catalog.pg_stat_get_tuples_deleted(r.oid) + CASE WHEN r.relkind <> 'p' THEN 0 ELSE (
 			WITH RECURSIVE tree (oid) AS (
 				SELECT r.oid
@@ -126,7 +136,7 @@ CREATE VIEW haops_internal.unindexed_foreign_keys AS
 			THEN haops_internal.briefly(pg_catalog.format('DROP INDEX %s%I.%s',
 				CASE WHEN t.relkind <> 'p' THEN 'CONCURRENTLY ' END, n.nspname, x.name))
 		END AS drop_statement, u.unfinished IS NOT NULL AS unfinished
-	FROM pg_catalog.pg_constraint k
+	FROM unserved k
 	JOIN pg_catalog.pg_class t ON t.oid = k.conrelid
 	JOIN pg_catalog.pg_namespace n ON n.oid = t.relnamespace
 	JOIN pg_catalog.pg_class r ON r.oid = k.confrelid
@@ -134,29 +144,26 @@ CREATE VIEW haops_internal.unindexed_foreign_keys AS
 	LEFT JOIN lacking l ON l.root = k.oid
 	CROSS JOIN LATERAL (
 		-- No index of a column serves when it is converted for the comparison.
-		SELECT pg_catalog.string_agg(pg_catalog.quote_ident(a.attname), ', ' ORDER BY p.place),
+		SELECT pg_catalog.array_agg(a.attname ORDER BY p.place),
+			pg_catalog.string_agg(pg_catalog.quote_ident(a.attname), ', ' ORDER BY p.place),
 			pg_catalog.bool_or(w.typtype <> 'p' AND w.typoutput <> y.typoutput -- a domain has that of its base type
 				AND (w.typname, y.typoutput::oid) NOT IN (('text', 1047), ('inet', 1427)) -- varchar, cidr
-				OR EXISTS (SELECT FROM pg_catalog.pg_attribute b JOIN pg_catalog.pg_collation l ON l.oid =
-					b.attcollation
+				OR a.attcollation <> 0 AND EXISTS (SELECT FROM pg_catalog.pg_attribute b
+					JOIN pg_catalog.pg_collation l ON l.oid = b.attcollation
 					WHERE b.attrelid = k.confrelid AND b.attnum = k.confkey[p.place] AND NOT l.collisdeterministic
 						AND l.oid <> a.attcollation))
-		FROM pg_catalog.unnest(k.conkey) WITH ORDINALITY AS p (attnum, place)
-		JOIN pg_catalog.pg_attribute a ON a.attrelid = k.conrelid AND a.attnum = p.attnum
-		JOIN pg_catalog.pg_type y ON y.oid = a.atttypid
-		JOIN pg_catalog.pg_operator o ON o.oid = k.conpfeqop[p.place]
-		JOIN pg_catalog.pg_type w ON w.oid = o.oprright) AS key (names, converted)
+		FROM pg_catalog.unnest(k.conkey) WITH ORDINALITY AS p (attnum, place),
+			LATERAL (SELECT attname, atttypid, attcollation FROM pg_catalog.pg_attribute
+				WHERE attrelid = k.conrelid AND attnum = p.attnum OFFSET 0) a,
+			LATERAL (SELECT typoutput FROM pg_catalog.pg_type WHERE oid = a.atttypid OFFSET 0) y,
+			LATERAL (SELECT typname, typtype, typoutput FROM pg_catalog.pg_type WHERE oid = (
+				SELECT oprright FROM pg_catalog.pg_operator WHERE oid = k.conpfeqop[p.place]) OFFSET 0) w)
+		AS key (columns, names, converted)
 	CROSS JOIN LATERAL haops_internal.index_name(t.relnamespace, t.relname, key.names) AS x (name)
-	CROSS JOIN LATERAL coalesce(haops_internal.unfinished_index(t.oid, k.conkey), l.unfinished) AS u (unfinished)
-	WHERE k.contype = 'f' AND k.conparentid = 0 AND t.relpersistence <> 't'
-		-- A key that is not enforced (PostgreSQL 18) needs no index.
-		AND (k.convalidated OR coalesce((pg_catalog.to_jsonb(k) ->> 'conenforced')::boolean, true))
-		AND NOT EXISTS (
-			SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = k.conrelid AND i.indkey[0] = ANY (k.conkey)
-				-- A unique one on some of the columns finds one row at most.
-				AND haops_internal.index_serves_key(i.*, k.conkey, k.conpfeqop,
-					i.indisunique AND (i.indkey::smallint[])[0:i.indnkeyatts - 1] <@ k.conkey))
-		AND (t.relkind <> 'p' OR l.root IS NOT NULL)
+	CROSS JOIN LATERAL (
+		SELECT coalesce(pg_catalog.min(haops_internal.unfinished_index(i.indrelid, k.conkey)), l.unfinished)
+		FROM pg_catalog.pg_index i WHERE i.indrelid = t.oid AND NOT i.indisvalid) AS u (unfinished)
+	WHERE t.relpersistence <> 't' AND (t.relkind <> 'p' OR l.root IS NOT NULL)
 	ORDER BY rows_estimated DESC NULLS LAST;
 COMMENT ON VIEW haops_internal.unindexed_foreign_keys IS 'source of haops.unindexed_foreign_keys';
 GRANT SELECT ON haops_internal.unindexed_foreign_keys TO pg_monitor, haops_operator;

@@ -44,11 +44,29 @@ CREATE VIEW haops_internal.unused_indexes AS
 				ELSE p.setting::bigint END FROM pg_catalog.pg_settings p WHERE p.name = 'pg_haops.unused_index_after'),
 				2592000)::double precision * interval '1 second' AS needed
 		FROM sampled_member m),
-	judged AS (
-		SELECT n.nspname, t.relname AS table_name, c.relname, c.relkind, i.indexrelid, i.indrelid,
+	-- The warnings that do not depend on the index are computed once.
+	general AS MATERIALIZED (
+		SELECT w.*, haops_internal.collation_warning() AS of_collations,
+			CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_stat_activity a WHERE a.datname = pg_catalog.current_database()
+					AND a.state <> 'idle' AND a.backend_type !~ '^(walsender|autovacuum|pg_haops)'
+					AND a.pid <> pg_catalog.pg_backend_pid()
+					AND (a.query_start < pg_catalog.now() - greatest(least(w.needed, '1 day'), '5 s')
+						OR a.query ~* 'and[[:space:]]+chain'))
+				THEN 'index.unreported_scans' END AS of_sessions,
+			CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_replication_slots s WHERE s.slot_type = 'physical'
+					AND s.slot_name !~ '^(pg_haops|haops_backup$)')
+				OR EXISTS (SELECT FROM pg_catalog.pg_stat_activity a WHERE a.backend_type = 'walsender'
+					AND a.datid IS NULL AND a.usename !~ '^haops_')
+				OR w.fed_other_at > pg_catalog.clock_timestamp() - greatest(w.needed, haops_internal.sample_lifetime())
+				THEN 'index.other_standby' END AS of_standbys,
+			pg_catalog.clock_timestamp() - w.needed AS needed_since
+		FROM heard w),
+	judged AS NOT MATERIALIZED (
+		SELECT n.nspname, t.relname AS table_name, i.relname, i.relkind, i.indexrelid, i.is_simple,
 			coalesce(u.scans, 0) AS scans, coalesce(u.tuples_read, 0) AS tuples_read, u.last_scan,
 			coalesce(u.scans_by_member, '{}') AS scans_by_member,
-			greatest(w.counted_since, s.seen_at) AS counted_since, w.unheard, w.needed, w.fed_other_at,
+			greatest(w.counted_since, s.seen_at) AS counted_since, w.unheard, w.needed_since,
+			w.of_collations, w.of_sessions, w.of_standbys,
 			u.scans IS NULL AND (pg_catalog.pg_stat_get_numscans(i.indexrelid) > 0
 				OR i.indexrelid IN (SELECT up.top FROM up WHERE pg_catalog.pg_stat_get_numscans(up.leaf) > 0)) AS woken,
 			w.members IS NOT NULL AND s.seen_at IS NOT NULL
@@ -60,38 +78,25 @@ CREATE VIEW haops_internal.unused_indexes AS
 			coalesce(u.scans, 0) > 0 AND u.on_primary = 0 AS standbys_only,
 			coalesce((SELECT pg_catalog.min(k.conname::text) FROM pg_catalog.pg_constraint k
 				WHERE k.conrelid = i.indrelid AND k.contype = 'f' AND i.indkey[0] = ANY (k.conkey)),
-				CASE c.relkind WHEN 'I' THEN (SELECT pg_catalog.min(k.conname::text) FROM up
+				CASE i.relkind WHEN 'I' THEN (SELECT pg_catalog.min(k.conname::text) FROM up
 					JOIN pg_catalog.pg_index x ON x.indexrelid = up.leaf
 					JOIN pg_catalog.pg_constraint k ON k.conrelid = x.indrelid AND k.contype = 'f'
 					WHERE up.top = i.indexrelid AND x.indkey[0] = ANY (k.conkey)) END) AS serves
-		FROM pg_catalog.pg_index i
-		JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid
+		FROM haops_internal.index_traits i
 		JOIN pg_catalog.pg_class t ON t.oid = i.indrelid
 		JOIN pg_catalog.pg_namespace n ON n.oid = t.relnamespace
 		LEFT JOIN usage u ON u.index_relation = i.indexrelid
 		CROSS JOIN LATERAL (SELECT (e ->> 0)::timestamptz, (e ->> 1)::oid
-			FROM (SELECT (SELECT history -> 'seen' FROM kept) -> i.indexrelid::text) AS k (e))
+			FROM (SELECT (SELECT history -> 'seen' FROM kept) -> i.indexrelid::text) AS k (e) OFFSET 0)
 			AS s (seen_at, whole_table)
-		CROSS JOIN heard w
-		WHERE NOT c.relispartition AND i.indisvalid AND i.indisready AND i.indislive
+		CROSS JOIN general w
+		WHERE NOT i.relispartition AND i.is_usable
 			AND NOT (i.indisunique OR i.indisexclusion OR i.indisreplident)
 			AND t.relkind IN ('r', 'p', 'm') AND t.relpersistence <> 't'
 			AND n.nspname NOT IN ('information_schema', 'haops', 'haops_internal') AND n.nspname !~ '^pg_'
-			AND (u.scans IS NULL OR u.on_primary = 0 OR u.scans <= 100 AND u.tuples_read <= u.scans)),
-	verdicts AS (
-		SELECT j.*, CASE WHEN j.standbys_only THEN 'used on standbys only'
-			WHEN NOT j.sampled OR j.woken THEN 'insufficient history'
-			WHEN j.unheard IS NOT NULL THEN 'unknown'
-			WHEN j.counted_since > pg_catalog.clock_timestamp() - j.needed THEN 'insufficient history'
-			WHEN j.serves IS NOT NULL THEN 'serves a foreign key'
-			WHEN j.scans > 0 THEN 'hardly scanned'
-			WHEN j.of_partition THEN 'of a partition'
-			WHEN j.indexrelid IN (SELECT coalesce(p.top, r.covering_relation) FROM haops_internal.redundant_indexes r
-				LEFT JOIN up p ON p.leaf = r.covering_relation) THEN 'replaces another'
-			ELSE 'unused' END AS verdict
-		FROM judged j)
-	SELECT v.nspname AS schema, v.table_name AS "table", v.relname AS index, v.verdict,
-		CASE v.verdict
+			AND (u.scans IS NULL OR u.on_primary = 0 OR u.scans <= 100 AND u.tuples_read <= u.scans))
+	SELECT v.nspname AS schema, v.table_name AS "table", v.relname AS index, d.verdict,
+		CASE d.verdict
 			WHEN 'used on standbys only' THEN haops_internal.msg('index.standbys_only')
 			WHEN 'unknown' THEN v.unheard
 			WHEN 'insufficient history' THEN CASE
@@ -110,34 +115,35 @@ CREATE VIEW haops_internal.unused_indexes AS
 				pg_catalog.date_trunc('second', v.counted_since)) END AS why,
 		v.scans, v.tuples_read, v.last_scan, v.scans_by_member, v.counted_since,
 		haops_internal.index_bytes(v.indexrelid) AS bytes,
-		NULLIF(pg_catalog.array_remove(ARRAY[(SELECT haops_internal.collation_warning()),
+		NULLIF(pg_catalog.array_remove(ARRAY[v.of_collations,
 			CASE WHEN v.on_expression THEN 'index.expression_statistics' END,
-			CASE WHEN v.verdict = 'unused' AND (v.on_expression OR v.partial
+			CASE WHEN d.verdict = 'unused' AND (v.on_expression OR v.partial
 					OR EXISTS (SELECT FROM pg_catalog.pg_description d WHERE d.objoid = v.indexrelid))
 				AND haops_internal.index_undo(v.indexrelid) IS NULL
 				THEN 'index.no_undo' END,
-			CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_stat_activity a WHERE a.datname = pg_catalog.current_database()
-					AND a.state <> 'idle' AND a.backend_type !~ '^(walsender|autovacuum|pg_haops)'
-					AND a.pid <> pg_catalog.pg_backend_pid()
-					AND (a.query_start < pg_catalog.now() - greatest(least(v.needed, '1 day'), '5 s')
-						OR a.query ~* 'and[[:space:]]+chain'))
-				THEN 'index.unreported_scans' END,
+			v.of_sessions,
 			CASE WHEN v.of_parent THEN 'index.template' END,
 			CASE WHEN v.indisclustered THEN 'index.clustered' END,
-			CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_replication_slots s WHERE s.slot_type = 'physical'
-					AND s.slot_name !~ '^(pg_haops|haops_backup$)')
-				OR EXISTS (SELECT FROM pg_catalog.pg_stat_activity a WHERE a.backend_type = 'walsender'
-					AND a.datid IS NULL AND a.usename !~ '^haops_')
-				OR v.fed_other_at > pg_catalog.clock_timestamp() - greatest(v.needed, haops_internal.sample_lifetime())
-				THEN 'index.other_standby' END,
+			v.of_standbys,
 			CASE WHEN v.partial THEN 'index.partial' END], NULL), '{}') AS warnings,
-		CASE v.verdict WHEN 'unused' THEN haops_internal.briefly(pg_catalog.format('DROP INDEX %s%I.%I',
+		CASE d.verdict WHEN 'unused' THEN haops_internal.briefly(pg_catalog.format('DROP INDEX %s%I.%I',
 			CASE v.relkind WHEN 'i' THEN 'CONCURRENTLY ' ELSE '' END, v.nspname, v.relname)) END AS drop_statement,
-		CASE v.verdict WHEN 'unused' THEN
-			haops_internal.index_undo(v.indexrelid) END AS create_statement,
+		CASE WHEN d.verdict <> 'unused' THEN NULL
+			WHEN v.is_simple THEN haops_internal.briefly(haops_internal.index_create_statement(v.indexrelid))
+			ELSE haops_internal.index_undo(v.indexrelid) END AS create_statement,
 		v.indexrelid AS index_relation
-	FROM verdicts v
-	ORDER BY v.verdict <> 'unused', bytes DESC NULLS LAST;
+	FROM judged v, LATERAL (
+		SELECT CASE WHEN v.standbys_only THEN 'used on standbys only'
+			WHEN NOT v.sampled OR v.woken THEN 'insufficient history'
+			WHEN v.unheard IS NOT NULL THEN 'unknown'
+			WHEN v.counted_since > v.needed_since THEN 'insufficient history'
+			WHEN v.serves IS NOT NULL THEN 'serves a foreign key'
+			WHEN v.scans > 0 THEN 'hardly scanned'
+			WHEN v.of_partition THEN 'of a partition'
+			WHEN v.indexrelid IN (SELECT coalesce(p.top, r.covering_relation) FROM haops_internal.redundant_indexes r
+				LEFT JOIN up p ON p.leaf = r.covering_relation) THEN 'replaces another'
+			ELSE 'unused' END OFFSET 0) AS d (verdict)
+	ORDER BY d.verdict <> 'unused', bytes DESC NULLS LAST;
 COMMENT ON VIEW haops_internal.unused_indexes IS 'source of haops.unused_indexes';
 GRANT SELECT ON haops_internal.unused_indexes TO pg_monitor, haops_operator;
 

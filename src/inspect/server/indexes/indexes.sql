@@ -103,6 +103,16 @@ COMMENT ON FUNCTION haops_internal.index_undo(oid) IS
 'the statements that create an index again without holding up writers, given its own; NULL: a table is locked';
 GRANT EXECUTE ON FUNCTION haops_internal.index_undo(oid) TO pg_monitor, haops_operator;
 
+-- Most indexes are simple: one statement creates them again. The views then skip index_undo(), which takes far longer.
+CREATE VIEW haops_internal.index_traits AS
+	SELECT i.*, c.relname, c.relkind, c.relispartition,
+		c.relkind = 'i' AND i.indexprs IS NULL AND i.indpred IS NULL AND NOT i.indisclustered
+			AND NOT EXISTS (SELECT FROM pg_catalog.pg_description d WHERE d.objoid = i.indexrelid) AS is_simple
+	FROM (SELECT indexrelid, indrelid, indisunique, indisexclusion, indisreplident, indisclustered, indkey, indexprs,
+		indpred, indisvalid AND indisready AND indislive AS is_usable FROM pg_catalog.pg_index) i
+	JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid;
+COMMENT ON VIEW haops_internal.index_traits IS 'what the views of redundant and unused indexes need to know of each';
+
 -- Nothing says which indexes were built since.
 CREATE FUNCTION haops_internal.collation_warning() RETURNS text
 LANGUAGE sql VOLATILE PARALLEL SAFE
@@ -133,7 +143,8 @@ CREATE VIEW haops_internal.redundant_indexes AS
 	SELECT n.nspname AS schema, r.table_name AS "table", r.index_name AS index, r.covering_name AS covered_by,
 		r.verdict, haops_internal.msg(r.why) AS why, r.bytes,
 		haops_internal.briefly(r.drop_statement) AS drop_statement,
-		haops_internal.index_undo(r.index_relation) AS create_statement,
+		CASE WHEN i.is_simple THEN haops_internal.briefly(haops_internal.index_create_statement(r.index_relation))
+			ELSE haops_internal.index_undo(r.index_relation) END AS create_statement,
 		nullif(pg_catalog.array_remove(r.warnings || ARRAY[(SELECT haops_internal.collation_warning()),
 			CASE WHEN haops_internal.index_bytes(r.covering_relation) > greatest(2 * r.bytes, 8388608)
 				THEN 'index.other_larger'
@@ -143,11 +154,11 @@ CREATE VIEW haops_internal.redundant_indexes AS
 			CASE WHEN (SELECT c.relam IN (783, 3580, 4000) FROM pg_catalog.pg_class c -- GiST, BRIN, SP-GiST
 					WHERE c.oid = r.covering_relation)
 				THEN 'index.other_degraded' END,
-			CASE WHEN (SELECT i.indisunique FROM pg_catalog.pg_index i WHERE i.indexrelid = r.index_relation)
-				THEN 'index.on_conflict' END,
+			CASE WHEN i.indisunique THEN 'index.on_conflict' END,
 			CASE WHEN pg_catalog.pg_is_in_recovery() THEN 'index.standby_behind' END], NULL),
 				'{}') AS warnings, r.index_relation, r.covering_relation
 	FROM haops_internal.find_redundant_indexes() r
+	LEFT JOIN LATERAL (SELECT * FROM haops_internal.index_traits WHERE indexrelid = r.index_relation OFFSET 0) i ON true
 	JOIN pg_catalog.pg_namespace n ON n.oid = r.namespace ORDER BY r.bytes DESC NULLS LAST;
 COMMENT ON VIEW haops_internal.redundant_indexes IS 'source of haops.redundant_indexes';
 GRANT SELECT ON haops_internal.redundant_indexes TO pg_monitor, haops_operator;

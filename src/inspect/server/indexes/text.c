@@ -19,29 +19,14 @@
 #include "catalog/pg_opclass.h"
 #include "catalog/pg_tablespace_d.h"
 #include "commands/defrem.h"
-#include "common/hashfn.h"
 #include "common/relpath.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
-#include "utils/hsearch.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/ruleutils.h"
 #include "utils/syscache.h"
-
-/* Is this operator class the default for the type? */
-typedef struct DefaultKey
-{
-	Oid class;
-	Oid type;
-} DefaultKey;
-
-typedef struct DefaultEntry
-{
-	DefaultKey key;
-	bool is_default;
-	Oid method;
-} DefaultEntry;
 
 /* A column of the table of which an index was asked for last. */
 typedef struct Column
@@ -55,8 +40,8 @@ struct HaIndexTexts
 {
 	Relation classes;
 	Relation attributes;
+	Relation indexes;
 	TupleDesc index_form;
-	HTAB *defaults;
 	Oid table; /* whose columns these are */
 	int column_count;
 	Column column[MaxHeapAttributeNumber + 1];
@@ -66,17 +51,13 @@ HaIndexTexts *
 ha_index_texts_begin(void)
 {
 	HaIndexTexts *texts = palloc(sizeof(HaIndexTexts));
-	HASHCTL control = {.keysize = sizeof(DefaultKey), .entrysize = sizeof(DefaultEntry), .hcxt = CurrentMemoryContext};
-	Relation indexes = table_open(IndexRelationId, AccessShareLock);
 
-	texts->index_form = CreateTupleDescCopy(RelationGetDescr(indexes));
-	table_close(indexes, AccessShareLock);
+	texts->indexes = table_open(IndexRelationId, AccessShareLock);
+	texts->index_form = RelationGetDescr(texts->indexes);
 	texts->table = InvalidOid;
 	texts->column_count = 0;
 	texts->classes = table_open(RelationRelationId, AccessShareLock);
 	texts->attributes = table_open(AttributeRelationId, AccessShareLock);
-	texts->defaults = hash_create("pg_haops default operator classes", 64, &control,
-								  HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 	return texts;
 }
 
@@ -85,7 +66,8 @@ ha_index_texts_end(HaIndexTexts *texts)
 {
 	table_close(texts->classes, AccessShareLock);
 	table_close(texts->attributes, AccessShareLock);
-	hash_destroy(texts->defaults);
+	table_close(texts->indexes, AccessShareLock);
+	pfree(texts);
 }
 
 HeapTuple
@@ -203,36 +185,27 @@ load_columns(HaIndexTexts *texts, Oid table)
 	systable_endscan(scan);
 }
 
-/* Looks at the catalog once for each class and type. */
-static const DefaultEntry *
-default_entry(HaIndexTexts *texts, Oid class, Oid type)
+/* The search for a type's default class is slow, and most types have their own. Other methods may have parameters. */
+static bool
+is_default_btree(Oid class, Oid type)
 {
-	DefaultKey key = {class, type};
-	bool found;
-	DefaultEntry *entry = hash_search(texts->defaults, &key, HASH_ENTER, &found);
-	HeapTuple tuple;
+	HeapTuple tuple = SearchSysCache1(CLAOID, ObjectIdGetDatum(class));
+	Form_pg_opclass form = HeapTupleIsValid(tuple) ? (Form_pg_opclass) GETSTRUCT(tuple) : NULL;
+	bool is_default = form != NULL && form->opcdefault && form->opcmethod == BTREE_AM_OID &&
+		(form->opcintype == type || GetDefaultOpClass(type, BTREE_AM_OID) == class);
 
-	if (found)
-		return entry;
-	entry->is_default = false;
-	entry->method = InvalidOid;
-	tuple = SearchSysCache1(CLAOID, ObjectIdGetDatum(class));
-	if (!HeapTupleIsValid(tuple))
-		return entry;
-	entry->method = ((Form_pg_opclass) GETSTRUCT(tuple))->opcmethod;
-	ReleaseSysCache(tuple);
-	entry->is_default = GetDefaultOpClass(type, entry->method) == class;
-	return entry;
+	if (form != NULL)
+		ReleaseSysCache(tuple);
+	return is_default;
 }
 
 /* One column of an ordinary index; false when it is not one. */
 static bool
-append_column(HaIndexTexts *texts, StringInfo text, HeapTuple tuple, int i, Oid *method)
+append_column(HaIndexTexts *texts, StringInfo text, HeapTuple tuple, int i)
 {
 	Form_pg_index form = (Form_pg_index) GETSTRUCT(tuple);
 	int number = form->indkey.values[i];
 	const Column *column = &texts->column[Max(number, 0)];
-	const DefaultEntry *entry;
 	bool null;
 	int option;
 	oidvector *collations = (oidvector *) DatumGetPointer(
@@ -251,10 +224,9 @@ append_column(HaIndexTexts *texts, StringInfo text, HeapTuple tuple, int i, Oid 
 					 quote_identifier(column->name));
 	if (i >= form->indnkeyatts)
 		return true;
-	entry = default_entry(texts, classes->values[i], column->type);
-	if (!entry->is_default || (OidIsValid(collations->values[i]) && collations->values[i] != column->collation))
+	if (!is_default_btree(classes->values[i], column->type) ||
+		(OidIsValid(collations->values[i]) && collations->values[i] != column->collation))
 		return false;
-	*method = entry->method;
 	option = options->values[i];
 	if (option & HA_INDEX_DESC)
 		appendStringInfoString(text, option & HA_INDEX_NULLS_FIRST ? " DESC" : " DESC NULLS LAST");
@@ -271,7 +243,6 @@ ordinary(HaIndexTexts *texts, HeapTuple tuple, HeapTuple class_tuple, HeapTuple 
 	Form_pg_class class = (Form_pg_class) GETSTRUCT(class_tuple);
 	const char *on = qualified((Form_pg_class) GETSTRUCT(table));
 	StringInfoData columns;
-	Oid method = InvalidOid;
 
 	if (on == NULL || OidIsValid(class->reltablespace) ||
 		!heap_attisnull(tuple, Anum_pg_index_indpred, texts->index_form) ||
@@ -282,11 +253,9 @@ ordinary(HaIndexTexts *texts, HeapTuple tuple, HeapTuple class_tuple, HeapTuple 
 	initStringInfo(&columns);
 	for (int i = 0; i < form->indnatts; i++)
 	{
-		if (!append_column(texts, &columns, tuple, i, &method))
+		if (!append_column(texts, &columns, tuple, i))
 			return NULL;
 	}
-	if (method != BTREE_AM_OID)
-		return NULL; /* the others may have parameters */
 	return psprintf("CREATE %sINDEX %s%s ON %s USING btree (%s)%s", form->indisunique ? "UNIQUE " : "",
 					concurrently(class), quote_identifier(NameStr(class->relname)), on, columns.data,
 					form->indisunique && form->indnullsnotdistinct ? " NULLS NOT DISTINCT" : "");
@@ -299,12 +268,17 @@ by_server(Form_pg_index form, Form_pg_class class)
 	const char *const start[2] = {"CREATE INDEX ", "CREATE UNIQUE INDEX "};
 	const char *head = start[form->indisunique];
 	char *text = NULL;
+	int level;
 
 	if (!ConditionalLockRelationOid(form->indrelid, AccessShareLock))
 		return NULL;
+	level = NewGUCNestLevel(); /* The names of classes and collations must have their schemas in any session. */
+	(void) set_config_option("search_path", "pg_catalog, pg_temp", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0,
+							 false);
 	if (SearchSysCacheExists1(INDEXRELID, ObjectIdGetDatum(form->indexrelid)) &&
 		SearchSysCacheExists1(RELOID, ObjectIdGetDatum(form->indexrelid)))
 		text = pg_get_indexdef_string(form->indexrelid);
+	AtEOXact_GUC(true, level);
 	UnlockRelationOid(form->indrelid, AccessShareLock);
 	if (text == NULL || strncmp(text, head, strlen(head)) != 0)
 		return text;
