@@ -8,6 +8,7 @@
 
 #include "alerts/server/rule.h"
 
+#include "access/table.h"
 #include "access/xact.h"
 #include "alerts/pure/template.h"
 #include "catalog/pg_authid.h"
@@ -19,6 +20,7 @@
 #include "jobs/server/jobs.h"
 #include "mb/pg_wchar.h"
 #include "alerts/server/doubt.h"
+#include "nodes/makefuncs.h"
 #include "notify/pure/card.h"
 #include "notify/pure/suppress.h"
 #include "parser/parser.h"
@@ -27,6 +29,7 @@
 #include "runtime/server/sandbox.h"
 #include "runtime/server/limit.h"
 #include "runtime/server/workers.h"
+#include "storage/bufmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -327,6 +330,30 @@ execute(SPIPlanPtr plan)
 	PopActiveSnapshot();
 }
 
+/*
+ * The default rules about backups find nothing in a cluster that has never had a backup server, which most have not.
+ * Their plans would take megabytes.
+ */
+static bool
+has_nothing_to_judge(const HaRule *rule)
+{
+	static const char *const tables[] = {"backup_server", "backup", "restore_window", "drill"};
+	bool is_empty = rule->has_default_query && !rule->expect_rows && rule->expanded == NULL &&
+		(strstr(rule->query, " haops.backup") != NULL || strstr(rule->query, " haops.drills ") != NULL ||
+		 strstr(rule->query, " haops.restore_windows ") != NULL);
+
+	for (size_t i = 0; is_empty && i < lengthof(tables); i++)
+	{
+		Relation table = table_openrv_extended(makeRangeVar("haops_internal", pstrdup(tables[i]), -1), AccessShareLock,
+											   true);
+
+		is_empty = table != NULL && RelationGetNumberOfBlocks(table) == 0;
+		if (table != NULL)
+			table_close(table, AccessShareLock);
+	}
+	return is_empty;
+}
+
 /* Without an outcome the query is only planned. What is set here is undone with the subtransaction. */
 static void
 run(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome, MemoryContext caller)
@@ -338,6 +365,11 @@ run(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome, MemoryContext call
 
 	ha_limit_begin(HA_RULE_LIMIT_MS);
 	evaluator = evaluator_of(rule);
+	if (outcome != NULL && *plan == NULL && has_nothing_to_judge(rule))
+	{
+		outcome->known = true;
+		return;
+	}
 	missing = ha_rights_missing(parse_trees(rule, *plan), evaluator);
 	if (missing != NULL)
 		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -361,7 +393,7 @@ run(const HaRule *rule, SPIPlanPtr *plan, HaOutcome *outcome, MemoryContext call
 	MemoryContextSwitchTo(caller);
 	if (outcome != NULL)
 		ha_finding_collect(rule, outcome);
-	if (outcome != NULL && outcome->why == NULL)
+	if (outcome != NULL && outcome->why == NULL && !rule->has_default_query)
 		outcome->why = ha_alert_doubt(*plan, rule->query);
 	SPI_finish();
 	SetUserIdAndSecContext(user, context);

@@ -59,19 +59,46 @@ COMMENT ON VIEW haops_internal.commit_wait IS
 GRANT SELECT ON haops_internal.commit_wait TO pg_monitor;
 
 -- The spare instances of a scheduler connect, and then wait for the advisory lock that the active one holds between its
--- transactions.
-CREATE VIEW haops_internal.spare_session AS
+-- transactions. This query and the next two are functions so that they are planned only when they are needed: as parts
+-- of the rules' kept plans they would take megabytes.
+CREATE FUNCTION haops_internal.spare_sessions(OUT pid integer, OUT holder integer) RETURNS SETOF record
+LANGUAGE sql VOLATILE PARALLEL RESTRICTED ROWS 1
+SET search_path = pg_catalog, pg_temp
+AS $$
 	SELECT pid, holder FROM (
 		SELECT w.pid, h.pid AS holder, count(*) OVER (PARTITION BY h.pid) AS waiters,
 			bool_and((w.usesysid, w.application_name) = (h.usesysid, h.application_name)
 				AND l.wait_age > clock_timestamp() - w.backend_start - interval '1 min'
 				AND coalesce(clock_timestamp() - h.xact_start < l.wait_age, true) AND l.lock_type = 'advisory')
 				OVER (PARTITION BY h.pid) AS are_spare
-		FROM haops.lock_waits l JOIN pg_catalog.pg_stat_activity w USING (pid)
-		JOIN pg_catalog.pg_stat_activity h ON h.pid = l.root_pid
-		WHERE EXISTS (SELECT FROM pg_catalog.pg_stat_activity WHERE wait_event = 'advisory')) s
-	WHERE are_spare AND waiters <= 6;
+		FROM haops.lock_waits l JOIN pg_stat_activity w USING (pid) JOIN pg_stat_activity h ON h.pid = l.root_pid) s
+	WHERE are_spare AND waiters <= 6
+$$;
+COMMENT ON FUNCTION haops_internal.spare_sessions() IS 'source of haops_internal.spare_session';
+
+CREATE VIEW haops_internal.spare_session AS
+	SELECT * FROM haops_internal.spare_sessions()
+	WHERE EXISTS (SELECT FROM pg_catalog.pg_stat_get_activity(NULL) WHERE wait_event = 'advisory');
 COMMENT ON VIEW haops_internal.spare_session IS 'sessions that wait for an advisory lock by design, with its holder';
+
+CREATE FUNCTION haops_internal.blocker_remedy(blocker bigint) RETURNS text
+LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$ SELECT remedy FROM haops_internal.blockers WHERE pid = blocker $$;
+COMMENT ON FUNCTION haops_internal.blocker_remedy(bigint) IS 'the statement that ends a blocker, if that is safe';
+
+CREATE FUNCTION haops_internal.first_waiter(blocker bigint, blocker_gid text,
+	OUT pid integer, OUT queued bigint, OUT application text, OUT statement text) RETURNS SETOF record
+LANGUAGE sql VOLATILE PARALLEL RESTRICTED ROWS 1
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT a.pid, count(*), coalesce(nullif(a.application_name, ''), '-'), coalesce('queryid=' || a.query_id, '-')
+	FROM haops.lock_waits w JOIN pg_stat_activity a ON a.pid = w.blocker_pid
+	WHERE w.blocker_waits_in_front AND w.lock_type = 'relation' AND (w.root_pid = $1 OR w.root_gid = $2)
+	GROUP BY a.pid, a.application_name, a.query_id ORDER BY 2 DESC, 1 LIMIT 1
+$$;
+COMMENT ON FUNCTION haops_internal.first_waiter(bigint, text) IS
+'of the sessions that wait for a blocker, the one behind which most others queue';
 
 -- After five seconds the waits of all victims add up. While a lock is held and nobody waits, its alert is unknown.
 -- Sessions that only queue behind a waiting one, such as a migration, go on when that is canceled, which loses nothing.
@@ -83,8 +110,8 @@ CREATE VIEW haops_internal.lock_alert AS
 		CASE WHEN b.pid NOT IN (TABLE haops_internal.stalled_commit)
 			AND (b.last_wait > now() - r.every - interval '2 s' OR seconds <= r.threshold) IS NOT false
 			THEN seconds END AS value,
-		coalesce((SELECT h.remedy FROM haops_internal.blockers h WHERE h.pid = b.pid AND seconds > r.threshold
-			AND b.application IS DISTINCT FROM 'pg_dump' LIMIT 1),
+		coalesce(CASE WHEN seconds > r.threshold AND b.application IS DISTINCT FROM 'pg_dump'
+				THEN haops_internal.blocker_remedy(b.pid) END,
 			'SELECT pg_cancel_backend(pid) FROM pg_stat_get_activity(' || q.pid || ') WHERE wait_event_type = ''Lock''',
 			'TABLE haops_brief.blockers') AS remedy,
 		coalesce('Session ' || q.pid || ' (application ' || q.application || ') waits first. Canceling it frees the '
@@ -98,14 +125,11 @@ CREATE VIEW haops_internal.lock_alert AS
 	LEFT JOIN haops.alert_rule r ON r.name = 'lock_wait',
 		CAST(extract(epoch FROM greatest(b.last_wait - b.first_wait,
 			CASE WHEN b.last_wait - b.first_wait >= '5 s' THEN b.waits_total END)) AS integer) AS seconds
-	LEFT JOIN LATERAL (
-		SELECT a.pid, count(*) AS queued, coalesce(nullif(a.application_name, ''), '-') AS application,
-			coalesce('queryid=' || a.query_id, '-') AS statement
-		FROM haops.lock_waits w JOIN pg_catalog.pg_stat_activity a ON a.pid = w.blocker_pid
-		WHERE seconds > r.threshold AND w.blocker_waits_in_front AND w.lock_type = 'relation'
-			AND (w.root_pid = b.pid OR w.root_gid = b.gid)
-		GROUP BY a.pid, a.application_name, a.query_id ORDER BY 2 DESC, 1 LIMIT 1) q ON true
+	LEFT JOIN LATERAL (SELECT * FROM haops_internal.first_waiter(b.pid, b.gid) WHERE seconds > r.threshold OFFSET 0) q
+		ON true
 	WHERE b.pid NOT IN (SELECT holder FROM haops_internal.spare_session);
 COMMENT ON VIEW haops_internal.lock_alert IS 'source of the rule lock_wait';
 GRANT SELECT ON haops_internal.alert_user, haops_internal.stalled_commit, haops_internal.spare_session,
 	haops_internal.lock_alert TO pg_monitor;
+GRANT EXECUTE ON FUNCTION haops_internal.spare_sessions(), haops_internal.blocker_remedy(bigint),
+	haops_internal.first_waiter(bigint, text) TO pg_monitor;

@@ -99,7 +99,9 @@ $holder->do('ROLLBACK; SELECT pg_advisory_lock(1)');
 $story->until_sql('SELECT count(*) = 0 FROM haops.alerts', 'it ends');
 ok( $cluster->until_true(sub {
 			$holder->do('SELECT');
-			$cluster->sql_or_error('n1', "SET lock_timeout = '5 s'; SELECT pg_advisory_lock(1)");
+			# With the holder's application name, a new session would count as a spare scheduler.
+			$cluster->sql_or_error('n1', "SET application_name = job; SET lock_timeout = '5 s';
+				SELECT pg_advisory_lock(1)");
 			$story->sql('SELECT count(*) FROM haops.alerts');
 		}, 'it is told', 90), 'the lock that a session of a pool has forgotten');
 $holder->do('SELECT pg_advisory_unlock(1)');
