@@ -47,6 +47,8 @@ typedef struct Take
 	HaBackup backup;
 	char folder[HA_BACKUP_ID_SIZE + 8];
 	HaPath path;
+	int base_fd; /* It is opened before the copy, because syncfs() reports only later errors. */
+	HaTask flush;
 
 	HaBackupSource source;
 	int tablespace_count;
@@ -205,6 +207,7 @@ watch_copy(Take *take, HaTask *task, const HaConninfo *conninfo, HaFault *fault)
 
 		heard_us = says != said ? ha_clock_now().mono_us : heard_us;
 		said = says;
+		ha_task_flush(&take->flush, take->path.text);
 		ha_pgconn_watch(&watch, conninfo->text,
 						HA_SQL("SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() END"),
 						WATCH_EVERY_US, HA_BACKUP_ASK_US);
@@ -254,7 +257,9 @@ copy(Take *take, HaFault *fault)
 		argv[used++] = manifest.text;
 	for (int i = 0; i < take->tablespace_count; i++)
 		argv[used++] = take->mapping[i].text;
-	if (!ha_files_remove_tree(take->path.text) || mkdir(take->path.text, 0700) != 0)
+	if (take->base_fd < 0)
+		take->base_fd = open(ha_repository_path(take->repository, "base").text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (take->base_fd < 0 || !ha_files_remove_tree(take->path.text) || mkdir(take->path.text, 0700) != 0)
 		return cant_write(take, fault);
 	ha_task_begin(&task, take->repository->programs,
 				  &(HaProcessJob){.argv = argv, .cell = ha_cell_possible() ? &cell : NULL}, -1);
@@ -387,16 +392,14 @@ await_wal(Take *take, HaFault *fault)
 static bool
 check(Take *take, HaFault *fault)
 {
-	int fd = open(take->path.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	HaTask task;
 	bool ok;
 
 	ha_verify_begin(take->repository, take->folder, &task);
-	ok = (fd >= 0 && syncfs(fd) == 0) || cant_write(take, fault);
+	ok = syncfs(take->base_fd) == 0 || cant_write(take, fault);
 	ok = ok && ha_verify_end(take->repository, take->folder, &task, fault);
 	ha_task_stop(&task, SIGKILL, 0);
 	take->backup.verify_us = ha_clock_now().mono_us - task.child.began_us;
-	close(fd);
 	fault->lasting = false;
 	return ok;
 }
@@ -505,6 +508,8 @@ ha_backup_take(const HaBackupServer *server, const HaBackup *parent, bool fresh)
 				  .repository = repository,
 				  .parent = parent,
 				  .fresh = fresh,
+				  .base_fd = -1,
+				  .flush.child.began_us = began_us,
 				  .plain = !server->order->compress,
 				  .source.tried = ","};
 	named_us = backup->started_us = ha_clock_wall_us();
@@ -519,6 +524,9 @@ ha_backup_take(const HaBackupServer *server, const HaBackup *parent, bool fresh)
 			((rename(take.path.text, ha_repository_path(repository, "base/%s", backup->id).text) == 0 &&
 			  ha_files_sync_directory(ha_repository_path(repository, "base").text)) ||
 			 cant_write(&take, &fault));
+	ha_task_stop(&take.flush, SIGKILL, 0);
+	if (take.base_fd >= 0)
+		close(take.base_fd);
 	backup->took_us = ha_clock_now().mono_us - began_us;
 	backup->checked_us = ok ? ha_clock_wall_us() : 0;
 	snprintf(backup->reason, sizeof(backup->reason), "%s", ok ? "" : fault.text);
