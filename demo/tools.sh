@@ -219,10 +219,11 @@ check_no_row_is_missing()
 	expect 'missing rows' "$missing" 0
 }
 
-# This function waits until both standbys stream from a node, and another failover would work.
+# This function waits until both standbys stream from a node, and another failover would work at once. A member that
+# has just started may not vote for one election timeout, and `status --wait` waits for that too.
 wait_until_ready()
 {
 	wait_until "two standbys stream from $1" has_rows "$1" \
 		"SELECT 1 FROM pg_stat_replication WHERE application_name ~ 'n[123]$' AND state = 'streaming' OFFSET 1"
-	wait_until 'the cluster is ready for a failover' pg_haops status --data "$1"
+	wait_until 'the cluster is ready for a failover' pg_haops status --wait 60 --data "$1"
 }
