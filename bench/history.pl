@@ -35,10 +35,11 @@ sub cpu_seconds
 {
 	my $fields = sub { return split ' ', HaBackup::read_file("/proc/$_[0]/stat") =~ s/.*\)//r };
 	my %pid = workers();
-	my $parents = join ',', values %pid;
 
-	($pid{web}) = `ps -o pid=,args= --ppid $parents` =~ /(\d+) \S*pg_haops serve/;
 	$pid{jobs} = $server->postmaster('n1');
+	my $parents = join ',', `ps -o pid= --ppid $pid{jobs}` =~ /\d+/g;
+	($pid{web}) = `ps -ww -o pid=,args= --ppid $parents` =~ /(\d+) \S*pg_haops serve/
+	  or die "bench/history: the web process is not running\n";
 	return { map { $_ => sum(($fields->($pid{$_}))[ $_ eq 'jobs' ? (13, 14) : (11, 12) ]) / sysconf(_SC_CLK_TCK) }
 		  keys %pid };
 }
