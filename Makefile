@@ -86,7 +86,8 @@ all:
 EXTENSION = pg_haops
 MODULE_big = pg_haops
 # What each commit runs lies together, and calls itself directly: its time is that of the cache misses.
-COMMIT = $(addprefix fence/server/,sessions writes fence acknowledge gate holders shmem) runtime/server/shmem
+COMMIT = $(addprefix fence/server/,sessions writes fence acknowledge gate holders shmem) runtime/server/shmem \
+	$(addprefix inspect/server/history/,transactions ddl_hook shmem) $(addprefix backup/server/,drop_record name_record)
 # So does what each login runs: a new backend pays a page fault for each 64 kB of code that it touches.
 LOGIN = $(addprefix cluster/server/,admission usability blocked_logins) settings/server/logins \
 	settings/server/seen_logins runtime/server/no_jit

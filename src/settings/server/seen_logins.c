@@ -65,10 +65,11 @@ ha_seen_logins_add(HaSeenLogins *all, const HaSeenLogin *login, Oid role, const 
 
 	SpinLockAcquire(&all->lock);
 	place = find_place(all, hash, role);
+	if (memcmp(&all->login[place], login, sizeof(*login)) != 0) /* A write would cost each login a page fault. */
+		all->login[place] = *login;
 	all->hash[place] = hash;
 	all->role[place] = role;
 	all->seen[place] = ++all->count;
-	all->login[place] = *login;
 	for (place = 0; place < HA_DOORS_MAX - 1 && all->door[place][0] != '\0' && strcmp(all->door[place], door) != 0;)
 		place++;
 	if (door[0] != '\0')
