@@ -1,12 +1,13 @@
 #
-# The tidy checks of Markdown pages: links, internal codes, and the commands of the Chinese pages.
+# The tidy checks of Markdown pages: links, internal codes, and whether each Chinese page matches its English twin.
 #
 package Markdown;
 
 use strict;
 use warnings;
 use Cwd qw(abs_path);
-use File::Basename qw(dirname);
+use Digest::SHA qw(sha256_hex);
+use File::Basename qw(basename dirname);
 use Prose;
 
 my $CHINESE = qr{^(?:README[.]zh-CN[.]md$|docs/zh-CN/)};
@@ -102,21 +103,67 @@ sub commands
 {
 	my ($text, $language) = @_;
 
-	$text =~ s{('[^']*'|"(?:\\.|[^"\\])*"|\\.)|(?<!\S)$COMMENT{$language}.*}{$1 // ''}ge;
+	$text =~ s{('[^']*'|"(?:\\.|[^"\\])*"|\\.)|(?<!\S)$COMMENT{$language}.*}{$1 // ''}ge if $COMMENT{$language};
 	return join "\n", $text =~ /^\h*(\S.*?)\h*$/mg;
 }
 
-sub differing_blocks
+# The blocks that hold commands, as [line, commands]. A block of the language "text" is output.
+sub command_blocks
 {
-	my ($page, $english) = @_;
+	my ($page) = @_;
+
+	return map { [ $_->{line}, commands(@$_{qw(text language)}) ] }
+	  grep { $_->{language} ne 'text' } @{ $page->{blocks} };
+}
+
+sub differing_commands
+{
+	my ($page, $twin) = @_;
+	my @ours = command_blocks($page);
+	my @theirs = command_blocks($twin);
+	my ($first) = grep { ($ours[$_][1] // '') ne ($theirs[$_][1] // '') } 0 .. (@ours > @theirs ? $#ours : $#theirs);
+	my @found = map { [ 1, "the command $_ of $twin->{path} is missing" ] }
+	  grep { index($page->{prose}, $_) < 0 } $twin->{prose} =~ /(`(?:pg_haops|psql|SELECT) [^`]+`)/g;
+
+	return @found if !defined $first;
+	return (@found, [ $ours[$first][0] // scalar @{ $page->{lines} },
+		"the commands differ from those of $twin->{path}:" . ($theirs[$first][0] // scalar @{ $twin->{lines} }) ]);
+}
+
+# A Chinese page records the English text against which it was last checked.
+sub outdated_translation
+{
+	my ($page, $twin) = @_;
+
+	utf8::encode(my $bytes = join("\n", @{ $twin->{lines} }));
+	my $digest = substr(sha256_hex($bytes), 0, 12);
+	return () if $page->{prose} =~ /^<!-- Checked against the English page with the digest $digest[.] -->$/m;
+	return [ scalar @{ $page->{lines} }, "$twin->{path} has changed: update this page, and then end it with "
+		  . "<!-- Checked against the English page with the digest $digest. -->" ];
+}
+
+sub differences_from_twin
+{
+	my ($page, $pages) = @_;
+	my $path = $page->{path} =~ s{[.]zh-CN|zh-CN/}{}r;
+	my $twin = $pages->{$path} or return [ 1, "the English twin $path is missing" ];
+	my ($there, $back) = $path =~ m{^docs/} ? map({ $_ . basename($path) } '../', 'zh-CN/') : ($path, $page->{path});
+
+	return (index($page->{prose}, "]($there)") < 0 ? [ 1, "this page does not link to $path" ] : (),
+		index($twin->{prose}, "]($back)") < 0 ? [ 1, "$path does not link to this page" ] : (),
+		differing_commands($page, $twin), outdated_translation($page, $twin));
+}
+
+# Chinese messages must name the Chinese page, where there is one.
+sub english_pages_in_messages
+{
+	my ($source, $pages) = @_;
 	my @found;
 
-	for my $block (grep { $COMMENT{ $_->{language} } } @{ $page->{blocks} })
+	for my $line (1 .. @{ $source->{lines} })
 	{
-		my $commands = commands(@$block{qw(text language)});
-
-		push @found, [ $block->{line}, "this $block->{language} block equals no block of an English page" ]
-		  if !grep { commands($_->{text}, $block->{language}) eq $commands } @$english;
+		push @found, map { [ $source->{path}, $line, "a Chinese message must name docs/zh-CN/$_" ] }
+		  grep { $pages->{"docs/zh-CN/$_"} } $source->{lines}[ $line - 1 ] =~ m{\p{Han}[^"']*docs/([\w-]+[.]md)}g;
 	}
 	return @found;
 }
@@ -127,14 +174,14 @@ sub complaints
 	my ($root, @sources) = @_;
 	my @pages = map { parse($_) } grep { $_->{path} =~ /[.]md$/ } @sources;
 	my %anchors = map { abs_path("$root/$_->{path}") => anchors($_) } @pages;
-	my @english = map { @{ $_->{blocks} } } grep { $_->{path} !~ $CHINESE } @pages;
-	my @found;
+	my %pages = map { $_->{path} => $_ } @pages;
+	my @found = map { english_pages_in_messages($_, \%pages) } grep { $_->{path} =~ m{^src/} } @sources;
 
 	for my $page (@pages)
 	{
 		push @found, map { [ $page->{path}, @$_ ] } broken_links($page, $root, \%anchors),
 		  $page->{path} =~ $MANUAL ? internal_codes($page) : (),
-		  $page->{path} =~ $CHINESE ? differing_blocks($page, \@english) : ();
+		  $page->{path} =~ $CHINESE ? differences_from_twin($page, \%pages) : ();
 	}
 	return @found;
 }

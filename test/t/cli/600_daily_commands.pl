@@ -30,8 +30,8 @@ sub setting { return $cluster->run_ok('postgres', '-D', $_[0], '-C', $_[1]) =~ s
 like(said('stauts'), qr/did you mean pg_haops status\?/, 'a mistyped command');
 like(said(qw(status --jsn)), qr/did you mean --json\?/, 'a mistyped option');
 is(said(qw(help join)), said(qw(join -h)), 'help COMMAND is -h');
-my $page = HaBackup::read_file(File::Basename::dirname(__FILE__) . '/../../../docs/migration.md');
-my ($equivalents) = $page =~ /^(\| repmgr .*?)\n\n/ms or die 'docs/migration.md has no table of commands';
+my $page = HaBackup::read_file(File::Basename::dirname(__FILE__) . '/../../../docs/reference/migration.md');
+my ($equivalents) = $page =~ /^(\| repmgr .*?)\n\n/ms or die 'docs/reference/migration.md has no table of commands';
 for my $row ($equivalents =~ /^(\| (?:`|none).*)/mg)
 {
 	my (@theirs) = $row =~ /`(.*?)`/g;
