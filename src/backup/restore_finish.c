@@ -172,14 +172,14 @@ continue_archive(const HaRestore *restore, const HaLocal *local, HaFault *fault)
 	if (!ha_pgdata_setting(local->programs, local->config, "restore_command", value, fault))
 		return false;
 	if (value[0] == '\0' && !ha_repository_has_stanza(repository))
-		doubt = "restore_command is not set, so the archive could not be checked for";
+		doubt = "restore_command is not set, so it is unknown whether the archive already has that timeline";
 	else if (ha_archived_tli_max(local, control.tli - 1) >= control.tli)
-		doubt = "the archive already has";
+		doubt = "the archive already has that timeline";
 	if (doubt != NULL)
 		ha_repository_say(repository,
-						  "WAL is NOT archived, because %s timeline %u; use a new archive, or move that timeline and "
+						  "WAL of timeline %u is NOT archived: %s; use a new archive, or move that timeline and "
 						  "later ones out of the old one, then run ALTER SYSTEM RESET archive_mode and restart",
-						  doubt, (unsigned) control.tli);
+						  (unsigned) control.tli, doubt);
 
 	/* The old timelines are in the archive, and their last files here may be incomplete. */
 	return ha_archived_mark(local->data, ha_path("%08X", (unsigned) control.tli).text, fault) &&

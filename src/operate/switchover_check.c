@@ -244,8 +244,9 @@ ha_switchover_check_replay(HaReach *reach, const HaStatus *leader, HaId target, 
 			return true;
 		gain = backlog < replay_backlog(&before) ? replay_backlog(&before) - backlog : 0;
 		if (backlog < least && (only_looks || looks % REPLAY_LOOKS_A_LINE == 1) && gain > 0)
-			ha_command_say("%s still has %s to replay; %s about %s", name, ha_moment_size(backlog).text,
-						   only_looks ? "a switchover would wait for" : "waiting for",
+			ha_command_say(only_looks ? "%s still has %s to replay; a switchover would wait for about %s" :
+										"%s still has %s to replay; waiting for about %s",
+						   name, ha_moment_size(backlog).text,
 						   ha_moment_length((HaUs) (1 + backlog / gain) * look_us).text);
 		if (backlog < least && only_looks)
 			return true;

@@ -67,9 +67,13 @@ step_member(const Change *change, const HaMember *member, HaKeyStep step, HaFaul
 
 	while (!ha_member_is_arbiter(member) && !step_once(change, member, step, fault))
 	{
-		if (!ha_foreign_says(fault->text, HA_FOREIGN_KEY_NOT_CONNECTED) || ha_clock_now().mono_us >= until_us ||
-			!ha_process_pause(AGAIN_US))
+		const char *other = ha_foreign_after(fault->text, HA_FOREIGN_KEY_NOT_CONNECTED);
+
+		if (other == NULL)
 			return false;
+		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
+			return ha_fault(fault, NULL, "%s and %s have not connected to each other with the new key", member->name,
+							ha_path("%s", other + strspn(other, " ")).text);
 	}
 	return true;
 }
@@ -278,9 +282,9 @@ carry_out(Change *change, HaFault *fault)
 	{
 		if (!ha_foreign_says(fault->text, HA_FOREIGN_KEY_OTHER_CHANGE))
 			snprintf(fault->hint, sizeof(fault->hint),
-					 "%s still in use; try again when that member is connected to the leader, or remove the member "
+					 "%s; try again when that member is connected to the leader, or remove the member "
 					 "with pg_haops leave",
-					 change->begun ? "both keys are" : "the old key is");
+					 change->begun ? "both keys are still in use" : "the old key is still in use");
 		return false;
 	}
 	/* Once more, now that none can begin: one may have come in by a planted key, and not heed its end. */

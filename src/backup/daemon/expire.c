@@ -98,9 +98,10 @@ remove_chain(HaCatalog *catalog, int root)
 			return;
 		remove_note(catalog, "", backup->id);
 		ha_files_discard(ha_repository_path(catalog->repository, "notes/%s.discarded", backup->id).text);
-		ha_repository_say(catalog->repository, "backup %s expired, %s", backup->id,
-						  ha_files_remove_tree(old.text) ? "and was removed" :
-														   "but its directory could not be removed");
+		ha_repository_say(catalog->repository,
+						  ha_files_remove_tree(old.text) ? "backup %s expired, and was removed" :
+														   "backup %s expired, but its directory could not be removed",
+						  backup->id);
 		backup->state = HA_BACKUP_FAILED;
 	}
 }

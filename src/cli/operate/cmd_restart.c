@@ -190,8 +190,9 @@ await_back(const HaMember *member, uint64_t run, bool cloned, HaFault *fault)
 
 		if (leader.id == member->id && leader.role == HA_ROLE_LEADER)
 			return ha_fault(fault, "run pg_haops events for the reason",
-							"%s was elected leader during this operation%s", member->name,
-							cloned ? ", with its old data" : "");
+							cloned ? "%s was elected leader during this operation, and still has its old data" :
+									 "%s was elected leader during this operation",
+							member->name);
 		if (leader.role == HA_ROLE_LEADER && ha_config_member(&leader.config, member->id) == NULL)
 			return ha_fault(fault, NULL, "%s was removed from the cluster during this operation", member->name);
 		tell_waiting(member, began_us);

@@ -152,7 +152,8 @@ tell_undoing(const char *changes)
 		if (ha_conf_is(ha_ledger_name(line), HA_LEDGER_PAGE))
 			ha_command_say("reverting to the earlier logins of the page");
 		else if (kind != HA_AUTH_FILE_KINDS)
-			ha_command_say("reverting to %s rules of %s", has_value ? "the earlier" : "each node's own",
+			ha_command_say(has_value ? "reverting to the earlier rules of %s" :
+									   "reverting to each node's own rules of %s",
 						   ha_auth_rules_name(kind));
 		else
 			ha_command_say("reverting to: %s%s", words, has_value ? "" : " as set in each node's own files");

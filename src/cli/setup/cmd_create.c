@@ -228,8 +228,9 @@ tell_plan(const HaCreate *plan)
 		for (int i = 0; i < plan->standbys.count; i++)
 			printf("the standby at %s will continue to replicate, and can join without a new copy\n",
 				   plan->standbys.host[i]);
-		printf("no problems found; to create the cluster, run this command %swithout --dry-run\n",
-			   plan->running.port != 0 ? "with --restart and " : "");
+		printf(plan->running.port != 0 ?
+				   "no problems found; to create the cluster, run this command with --restart and without --dry-run\n" :
+				   "no problems found; to create the cluster, run this command without --dry-run\n");
 	}
 	if (takeover.scope != NULL || plan->standbys.count > 0)
 		tell_commands(plan);

@@ -163,8 +163,9 @@ start(HaJoin *join, bool votes, HaFault *fault)
 					   "replayed the WAL that it already has",
 					   join->member.name, votes ? " and get a vote" : "");
 	else if (ha_launch_await(&join->local, &join->contact, join->member.id, false, START_US, fault))
-		ha_command_say("\"%s\" is replicating from the leader%s", join->member.name,
-					   votes ? " and has a vote" : ", without a vote");
+		ha_command_say(votes ? "\"%s\" is replicating from the leader and has a vote" :
+							   "\"%s\" is replicating from the leader, without a vote",
+					   join->member.name);
 	else
 		return false;
 	ha_advertised_confirm(&join->contact, &join->member);

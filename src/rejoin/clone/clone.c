@@ -438,8 +438,10 @@ run_basebackup(const HaClone *clone, const char *conninfo, const char *const *en
 	if (ha_files_path(program, clone->programs, "pg_basebackup") && ha_process_run(&job, &end))
 		return true;
 	if (end.given_up)
-		return ha_fault(fault, "try again", "%sthe leader changed during the copy",
-						clone->standby != NULL ? "the standby stopped responding, or " : "");
+		return ha_fault(fault, "try again",
+						clone->standby != NULL ?
+							"the standby stopped responding, or the leader changed during the copy" :
+							"the leader changed during the copy");
 	why = ha_process_end_text(&end);
 	return ha_fault(fault, NULL, "the copy failed: pg_basebackup %s",
 					strstr(why.text, "error: ") != NULL ? strstr(why.text, "error: ") : why.text);
