@@ -423,6 +423,13 @@ ha_command_set_language(const HaCommand *command, const char *name, bool json, H
 	return true;
 }
 
+void
+ha_command_name_help_page(void)
+{
+	if (ha_command_language == HA_LANGUAGE_ZH)
+		printf("排查方法另见 " HA_CHINESE_HELP_PAGE "\n");
+}
+
 /* These first bytes of UTF-8 cover Chinese characters and their punctuation. */
 static bool
 is_wide(char byte)

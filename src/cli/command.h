@@ -91,6 +91,9 @@ extern int ha_command_distance(const char *a, const char *b);
 /* Sets the language from the value of that option, which may be NULL. Returns false after reporting a wrong value. */
 extern bool ha_command_set_language(const HaCommand *command, const char *name, bool json, HaExit *code);
 
+/* After a problem, Chinese output names the Chinese page on troubleshooting, which its reader may not know of. */
+extern void ha_command_name_help_page(void);
+
 /* Returns the field width with which printf() pads a text to `columns` of a terminal; Chinese takes two each. */
 extern int ha_command_field_width(const char *text, int columns);
 extern int ha_command_columns(const char *text, size_t length);

@@ -96,8 +96,10 @@ ha_cmd_doctor(int argc, char **argv)
 		show_text(&findings);
 	for (int i = 0; i < findings.count; i++)
 	{
-		if (findings.finding[i].level == HA_FINDING_BAD)
-			return HA_EXIT_UNHEALTHY;
+		if (findings.finding[i].level != HA_FINDING_BAD)
+			continue;
+		ha_command_name_help_page();
+		return HA_EXIT_UNHEALTHY;
 	}
 	return HA_EXIT_OK;
 }

@@ -276,6 +276,8 @@ show_table(const HaStatusView *view)
 						 ha_command_text("%s does not answer; this is the view of %s", asked_name(&given.reach).text,
 										 ha_members_name(&view->told, view->told.id))
 							 .text);
+	if (!view->well)
+		ha_command_name_help_page();
 	if (given.events)
 		show_events(view);
 }

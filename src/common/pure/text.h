@@ -11,6 +11,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* Chinese cards and commands name this page when something is wrong. */
+#define HA_CHINESE_HELP_PAGE "docs/zh-CN/troubleshooting.md"
+
 typedef enum HaLanguage
 {
 	HA_LANGUAGE_EN,

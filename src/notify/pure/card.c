@@ -144,6 +144,8 @@ ha_card_add_remedy(HaCard *card, const char *remedy)
 		remedy = command;
 	}
 	ha_card_add_field(card, run[card->language], remedy);
+	if (card->language == HA_LANGUAGE_ZH && card->colour == HA_CARD_RED)
+		ha_card_add_field(card, "手册", HA_CHINESE_HELP_PAGE);
 }
 
 void

@@ -120,7 +120,7 @@
 	X(INCOMPATIBLE, "incompatible", CRITICAL, "%1 runs a version of pg_haops with an incompatible peer protocol", \
 	  "%1 运行的 pg_haops 版本使用不兼容的通信协议", \
 	  "stop all members, install one version of pg_haops, and start them; see docs/upgrade.md", \
-	  "停止所有成员，安装同一版本的 pg_haops 后再启动；见 docs/upgrade.md") \
+	  "停止所有成员，安装同一版本的 pg_haops 后再启动；见 docs/zh-CN/upgrade.md") \
 	X(OUTDATED, "outdated", WARNING, "the extension is outdated in %1 database%2", "%1 个数据库中的扩展版本过旧", \
 	  "run pg_haops upgrade", "运行 pg_haops upgrade") \
 	X(SETTING_RAISED, "setting_raised", WARNING, \

@@ -111,7 +111,7 @@ const HaTranslation ha_translations_command[] = {
 	{"see the errors above", "详见上方的错误"},
 	{"could not check database \"%s\" on any member", "在所有成员上都无法检查数据库 \"%1\""},
 	{"the extension in \"%s\" is too old for --from", "\"%1\" 中的扩展版本过旧，不支持 --from"},
-	{"see docs/alerting.md", "见 docs/alerting.md"},
+	{"see docs/alerting.md", "见 docs/zh-CN/alerting.md"},
 	{"--send requires a channel file named NAME.conf", "--send 需要名为 NAME.conf 的通道文件"},
 	{"the report was not sent: ", "报告未发送："},
 	{"specify a time such as 03:10, \"yesterday 22:00\", 2h, 2026-12-24 or \"2026-12-24 03:10+08\"",

@@ -115,7 +115,7 @@ const HaTranslation ha_translations_common[] = {
 	{"%s uses peer protocol %u, but pg_haops %s supports only %d to %d",
 	 "%1 使用的成员通信协议版本为 %2，但 pg_haops %3 只支持 %4 至 %5"},
 	{"stop all members, install one version of pg_haops, and start them; see docs/upgrade.md",
-	 "请停止所有成员，安装同一版本的 pg_haops 后再启动；参见 docs/upgrade.md"},
+	 "请停止所有成员，安装同一版本的 pg_haops 后再启动；参见 docs/zh-CN/upgrade.md"},
 	{"could not start a TLS 1.3 session with this key", "无法使用该密钥建立 TLS 1.3 会话"},
 	{"the handshake with %s failed: %s", "与 %1 握手失败：%2"},
 	{"a different member responded at %s (member number %u)", "在 %1 应答的是另一个成员（成员编号 %2）"},

@@ -104,7 +104,7 @@ const HaTranslation ha_translations_doctor[] = {
 	{"the collation version on %s differs from the one that built the indexes of database %s",
 	 "%1 的排序规则版本与数据库 %2 建索引时的版本不同"},
 	{"queries on that server may miss rows; see \"Operating system upgrade\" in docs/upgrade.md",
-	 "该服务器上的查询可能漏掉数据；见 docs/upgrade.md 的 \"Operating system upgrade\" 一节"},
+	 "该服务器上的查询可能漏掉数据；见 docs/zh-CN/upgrade.md 的“操作系统升级”一节"},
 	{"%s fails to archive %s", "%1 归档 %2 失败"},
 	{"check the server log; if the archive has a file of that name, compare the two and move the archived one away",
 	 "查看服务器日志；如果归档中已有同名文件，请比较两者，再移走归档中的文件"},

@@ -26,7 +26,7 @@ const HaTranslation ha_translations_settings[] = {
 
 	/* These are reasons why a standby would refuse the leader's clients (settings/server/logins*.c). */
 	{"pg_hba.conf would reject replication connections from members; see \"Change settings\" in the runbooks",
-	 "pg_hba.conf 会拒绝成员的复制连接；请参见运维手册的 \"Change settings\" 一节"},
+	 "pg_hba.conf 会拒绝成员的复制连接；见 docs/zh-CN/runbooks.md 的“修改客户端认证”一节"},
 	{"clients connect to an additional address of the leader (%s), but listen_addresses on this member has no "
 	 "additional address",
 	 "客户端通过主库的额外地址（%1）连接，但该成员的 listen_addresses 中没有额外地址"},
