@@ -3,6 +3,7 @@
 #
 use strict;
 use warnings;
+use ChaosApplication;
 use ChaosCluster;
 use ChaosFaults;
 use ChaosLoss;
@@ -27,9 +28,10 @@ use constant LATE_S => 0.02;
 my $hindrance = ChaosCluster::make_network();	# begins this program anew
 my %rule = (async => [ 0, 0 ], sync => [ 1, 0 ], strict => [ 1, 1 ]);
 my %option = (seed => time % 1000000, 'election-timeout' => 3);
-GetOptions(\%option, 'seed=i', 'mode=s', 'election-timeout=i', 'breach=s', 'json') or exit 2;
+GetOptions(\%option, 'seed=i', 'mode=s', 'election-timeout=i', 'breach=s', 'application', 'json') or exit 2;
 my $minutes = shift(@ARGV) // 60;
-my @modes = $option{mode} ? ($option{mode}) : qw(async sync strict);
+my @modes = $option{mode} ? ($option{mode}) : $option{application} ? 'sync' : qw(async sync strict);
+die "--application needs synchronous commits\n" if $option{application} && $modes[0] eq 'async';
 die "usage: see test/soak/chaos\n" if @ARGV || $minutes !~ /^\d+$/ || grep { !$rule{$_} } @modes;
 die "--breach is one of: @{[ChaosFaults::breaches()]}\n"
   if defined $option{breach} && !grep { $_ eq $option{breach} } ChaosFaults::breaches();
@@ -74,6 +76,7 @@ sub build
 		pg_haops.stall_limit = 2s
 		log_timezone = 'UTC'
 		wal_level = logical
+		@{[ $option{application} ? ChaosApplication::SETTINGS : '' ]}
 		END
 	my $leader = $cluster->until_writable;
 
@@ -83,6 +86,7 @@ sub build
 	  "SELECT pg_create_logical_replication_slot('cdc', 'test_decoding')",
 	  "SELECT haops.set_sync($rule{$mode}[0], $rule{$mode}[1])";
 	$cluster->until_streaming($_, $leader) for $cluster->others($leader);
+	my $application = $option{application} && ChaosApplication->new($cluster, $leader);
 
 	# Each leader writes on a timeline of its own: it tells whose acknowledgement a row has.
 	my $prober = Prober->new(log => "$cluster->{dir}/prober.log", command => [ "$ENV{PLACE}/prober",
@@ -90,7 +94,7 @@ sub build
 		  . q{(SELECT coalesce(max(seq), -1) FROM haops_bench WHERE client = 'any')},
 		map { "$_=host=$cluster->{dir} port=" . $cluster->node($_)->{port} . ' dbname=postgres' } $cluster->names ]);
 	return { mode => $mode, cluster => $cluster, prober => $prober, leader => $leader, held => {}, refused => {},
-		first => {}, hindered => [], faults => [], last => now(),
+		first => {}, hindered => [], faults => [], last => now(), application => $application,
 		loss => ChaosLoss->new($option{'election-timeout'}) };
 }
 
@@ -115,6 +119,7 @@ sub pump
 {
 	my ($run, $seconds) = @_;
 	$run->{prober}->pump($seconds, sub { $run->{cluster}->supervise });
+	$run->{application}->supervise if $run->{application};
 	hinder_copied($run);
 	my $last = $run->{prober}{acks}[-1];
 	$run->{leader} = $last->[2] if $last;
@@ -598,6 +603,7 @@ sub round
 	judge(@wrong);
 	judge(@$late);
 	judge(@$gaps, @ill);
+	judge($run->{application}->judge_round(sub { pump($run, @_) })) if $run->{application} && !@ill;
 	report('round %d, %s: %s leads; %d acknowledged, %d lost; longest time without a commit %.1f s; '
 		  . 'healed after %.1f s',
 		$number, $run->{mode}, $run->{leader}, $acknowledged, $lost, $longest, $healed);
@@ -626,9 +632,16 @@ for my $i (0 .. $#modes)
 		if (!round($run, $number))
 		{
 			keep_logs($run);
+			die "the cluster has not healed\n" if $option{application};
 			undef $run;
 		}
 	} while (now() + 60 < $end);
+	if ($run && (my $application = $run->{application}))
+	{
+		judge($application->judge_crashes);
+		judge($application->judge_memory(\&report));
+		judge($application->judge_restore(\&report, keys %{ $run->{held} }));
+	}
 	keep_logs($run) if $run;
 }
 

@@ -34,17 +34,18 @@ sub write_file
 # via => 1: the server is HAProxy or a virtual IP. Otherwise it is a member, and pg_haops rewrites DIR/leader.ini.
 # databases: the names that lead there, by default postgres. others, options: more lines for [databases], [pgbouncer].
 # user: the servers' account, if the caller is root. psql: the program, if it is not in PATH.
+# host, prefix: an address other than loopback, and the words that run a program in its network namespace.
 sub new
 {
 	my ($class, %args) = @_;
-	my $self = bless { databases => ['postgres'], others => '', options => '', psql => 'psql', maker => $$, %args },
-	  $class;
+	my $self = bless { databases => ['postgres'], others => '', options => '', psql => 'psql', maker => $$,
+		host => '127.0.0.1', prefix => [], %args }, $class;
 	my ($host, $port) = $self->{server} =~ /^(.*):(\d+)$/;
 
 	mkdir($self->{dir}) or croak "$self->{dir}: $!";
 	chown((getpwnam($self->{user}))[ 2, 3 ], $self->{dir}) if $> == 0;
 	$self->write_file('users', qq{"admin" "$VERIFIER"\n"postgres" ""\n});
-	$self->write_file('hba', "host pgbouncer admin 127.0.0.0/8 scram-sha-256\nhost all postgres 127.0.0.0/8 trust\n");
+	$self->write_file('hba', "host pgbouncer admin 0.0.0.0/0 scram-sha-256\nhost all postgres 0.0.0.0/0 trust\n");
 	$self->set_password('secret');
 	$self->write_file('leader.ini', join('', map { "$_ = host=$host port=$port\n" } @{ $self->{databases} }));
 	$self->write_file('pgbouncer.ini', <<~"END");
@@ -52,7 +53,7 @@ sub new
 		%include $self->{dir}/leader.ini
 		$self->{others}
 		[pgbouncer]
-		listen_addr = 127.0.0.1
+		listen_addr = $self->{host}
 		listen_port = $self->{port}
 		unix_socket_dir =
 		auth_type = hba
@@ -71,21 +72,21 @@ sub new
 # This is the password that pg_haops will use, not the one that PgBouncer expects.
 sub set_password { my ($self, $password) = @_; return $self->write_file('pgpass', "*:*:*:admin:$password\n") }
 
-sub name { my ($self) = @_; return "127.0.0.1:$self->{port}" }
+sub name { my ($self) = @_; return "$self->{host}:$self->{port}" }
 
 # This is its entry for pg_haops.poolers.
 sub entry
 {
 	my ($self) = @_;
 
-	return "host=127.0.0.1 port=$self->{port} user=admin passfile=$self->{dir}/pgpass "
+	return "host=$self->{host} port=$self->{port} user=admin passfile=$self->{dir}/pgpass "
 	  . ($self->{via} ? "via=$self->{server}" : "file=$self->{dir}/leader.ini");
 }
 
 sub conninfo
 {
 	my ($self, $database) = @_;
-	return "host=127.0.0.1 port=$self->{port} user=postgres dbname=" . ($database // 'postgres');
+	return "host=$self->{host} port=$self->{port} user=postgres dbname=" . ($database // 'postgres');
 }
 
 sub start
@@ -101,7 +102,8 @@ sub start
 		open(STDIN, '<', '/dev/null') or POSIX::_exit(127);
 		open(STDOUT, '>>', "$self->{dir}.log") or POSIX::_exit(127);
 		open(STDERR, '>&', \*STDOUT) or POSIX::_exit(127);
-		exec($program, $> == 0 ? ('-u', $self->{user}) : (), "$self->{dir}/pgbouncer.ini") or POSIX::_exit(127);
+		exec(@{ $self->{prefix} }, $program, $> == 0 ? ('-u', $self->{user}) : (), "$self->{dir}/pgbouncer.ini")
+		  or POSIX::_exit(127);
 	}
 	until (IO::Socket::INET->new(PeerAddr => $self->name))
 	{
@@ -126,7 +128,7 @@ sub console
 {
 	my ($self, $command) = @_;
 	my $out = '';
-	my $conninfo = "host=127.0.0.1 port=$self->{port} user=admin password=secret dbname=pgbouncer";
+	my $conninfo = "host=$self->{host} port=$self->{port} user=admin password=secret dbname=pgbouncer";
 
 	require IPC::Run;
 	return IPC::Run::run([ $self->{psql}, '-XAq', '-P', 'footer=off', '-d', $conninfo, '-c', $command ],
