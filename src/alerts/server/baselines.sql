@@ -92,23 +92,29 @@ CREATE VIEW haops_internal.slowdown_alert AS
 COMMENT ON VIEW haops_internal.slowdown_alert IS 'source of the rule database_slow';
 
 -- An alert begins only while the statement is being called. A nightly job ran at this time yesterday, and not since.
+-- Each period of the history is read once, and only for the statements that it can decide.
 CREATE VIEW haops_internal.slow_statement_alert AS
+	WITH slowest AS MATERIALIZED (
+		SELECT s.*, is_slow, is_slow AND NOT EXISTS (SELECT FROM haops_internal.alert a WHERE a.rule = 'slow_statement'
+			AND a.ended_at IS NULL AND a.fired_at IS NOT NULL AND a.labels ->> 'queryid' = s.queryid::text) AS is_new
+		FROM (SELECT * FROM haops_internal.recent_statement WHERE calls >= 5 ORDER BY mean_s DESC LIMIT 20) s,
+			LATERAL (SELECT s.mean_s > least(threshold, end_threshold) FROM haops.alert_rule
+				WHERE name = 'slow_statement') AS r (is_slow)),
+	called AS MATERIALIZED (SELECT id FROM haops_internal.history_of('statements',
+		now() - 2 * current_setting('pg_haops.statements_interval', true)::interval - interval '1 s', now(), ~1, 0,
+		(SELECT array_agg(queryid) FROM slowest WHERE is_new))),
+	yesterday AS MATERIALIZED (SELECT id FROM haops_internal.history_of('statements', now() - interval '25 h',
+		now() - interval '23 h', ~1, 0, (SELECT array_agg(id) FROM called))),
+	nightly AS MATERIALIZED (TABLE yesterday EXCEPT SELECT id FROM haops_internal.history_of('statements',
+		now() - interval '18 h', now() - interval '6 h', ~1, 0, (SELECT array_agg(id) FROM yesterday)))
 	SELECT s.database, s.username, s.queryid, s.calls, round(s.mean_s::numeric, 2) AS value,
 		coalesce(c.cause, 'Its plan is not recorded.') AS cause, coalesce(c.cause_zh, '未记录其执行计划。') AS cause_zh,
 		coalesce(haops_internal.remedy_in(s.database, c.remedy),
 			format('SELECT since, advice, plan, query FROM haops.plan_history() WHERE queryid = %s;', s.queryid))
 				AS remedy
-	FROM (SELECT * FROM haops_internal.recent_statement WHERE calls >= 5 ORDER BY mean_s DESC LIMIT 20) s
-	CROSS JOIN LATERAL (SELECT s.mean_s > least(threshold, end_threshold) FROM haops.alert_rule
-		WHERE name = 'slow_statement') AS r (is_slow)
+	FROM (SELECT * FROM slowest WHERE is_new IS NOT true OR queryid IN (TABLE called EXCEPT TABLE nightly) OFFSET 0) s
 	LEFT JOIN haops_internal.statement_cause(CASE WHEN is_slow THEN now() - interval '20 min' END, 'infinity',
-		s.database, s.queryid, false) c ON true
-	WHERE CASE WHEN NOT is_slow OR EXISTS (SELECT FROM haops_internal.alert a WHERE a.rule = 'slow_statement'
-			AND a.ended_at IS NULL AND a.fired_at IS NOT NULL AND a.labels ->> 'queryid' = s.queryid::text) THEN true
-		ELSE (SELECT bool_or(n = 1) AND NOT (bool_or(n = 3) AND NOT bool_or(n = 2))
-			FROM (VALUES (1, 2 * current_setting('pg_haops.statements_interval', true)::interval + '1 s', interval '0'),
-					(2, '18 h', '6 h'), (3, '25 h', '23 h')) AS p (n, "from", "to"),
-				haops_internal.history_of('statements', now() - "from", now() - "to", ~1, 0, ARRAY[s.queryid])) END;
+		s.database, s.queryid, false) c ON true;
 COMMENT ON VIEW haops_internal.slow_statement_alert IS 'source of the rule slow_statement';
 
 -- ---- Errors ----

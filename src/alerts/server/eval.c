@@ -185,13 +185,15 @@ by_due(const ListCell *a, const ListCell *b)
 bool
 ha_eval_due(List *rules, bool leads, HaUs *wait_us)
 {
+	static HaUs next_us = 0; /* No rule is due before this time, unless it has changed. */
 	HaUs until_us = ha_clock_boot_us() + ROUND_US;
 	bool any = false;
 	ListCell *cell;
 
 	ha_monitor_commit(); /* the rules may have been read with another role */
 	turn_number++;
-	list_sort(rules, by_due);
+	if (ha_clock_boot_us() + ALONG_US >= next_us)
+		list_sort(rules, by_due);
 	*wait_us = HA_US_NEVER;
 	foreach (cell, rules)
 	{
@@ -214,6 +216,7 @@ ha_eval_due(List *rules, bool leads, HaUs *wait_us)
 		}
 		*wait_us = Min(*wait_us, Max(entry->schedule.due_us - ha_clock_boot_us(), 0));
 	}
+	next_us = *wait_us != HA_US_NEVER ? ha_clock_boot_us() + *wait_us : 0;
 	sweep();
 	return any;
 }
