@@ -238,11 +238,15 @@ sub measure_idle_cpu
 	my ($sides) = @_;
 
 	$sides->[0]{server}->pass_time(70);    # The last statements and tables are recorded.
-	each_of($sides, sub { $_[1]{cpu} = sum(values %{ cpu_seconds() }) });
+	each_of($sides, sub { $_[1]{cpu} = cpu_seconds() });
 	$sides->[0]{server}->pass_time($option{seconds});
 	each_of($sides, sub {
-		$_[0]{idle_cpu_percent_of_core} = rounded(100 * (sum(values %{ cpu_seconds() }) - $_[1]{cpu})
-			/ $option{seconds});
+		my ($result, $side) = @_;
+		my $later = cpu_seconds();
+
+		$result->{idle_cpu_by_process}{$_} = rounded(100 * ($later->{$_} - $side->{cpu}{$_}) / $option{seconds})
+		  for keys %$later;
+		$result->{idle_cpu_percent_of_core} = rounded(sum(values %{ $result->{idle_cpu_by_process} }));
 	});
 	return;
 }

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/pure/checksum.h"
 #include "peer/pure/codec.h"
@@ -26,8 +27,19 @@ get_number(HaReader *reader, uint64_t max)
 {
 	uint64_t number = 0;
 
-	if (reader->used < reader->size && reader->data[reader->used] < 0x80 && reader->data[reader->used] <= max)
-		return reader->data[reader->used++];
+	/* Most numbers have one or two bytes. A branch between these cases would often be mispredicted. */
+	if (reader->used + 1 < reader->size)
+	{
+		const uint8_t *at = reader->data + reader->used;
+		uint64_t is_long = at[0] >> 7;
+		uint64_t small = (at[0] & 0x7FU) | ((uint64_t) at[1] << 7 & -is_long);
+
+		if (small <= MIN(max, 0x3FFF))
+		{
+			reader->used += 1 + is_long;
+			return small;
+		}
+	}
 	for (int shift = 0; shift < 64 && reader->used < reader->size; shift += 7)
 	{
 		uint8_t byte = reader->data[reader->used++];
@@ -40,6 +52,14 @@ get_number(HaReader *reader, uint64_t max)
 	}
 	reader->bad = true;
 	return 0;
+}
+
+static inline void
+skip_numbers(HaReader *reader, uint32_t count)
+{
+	while (count > 0 && reader->used < reader->size)
+		count -= reader->data[reader->used++] < 0x80;
+	reader->bad |= count > 0;
 }
 
 static void
@@ -200,6 +220,7 @@ decode_rows(HaReader reader, const HaActivityBlock *block, const uint32_t *numbe
 	size_t values = strlen(ha_activity_layout[block->kind].combine);
 	uint32_t oid_label = ha_activity_layout[block->kind].oid_label;
 	uint32_t wanted[UINT8_MAX] = {0};
+	uint32_t needed = MIN(labels, block->labels); /* The later labels are skipped. */
 	HaActivityEntry entry = {0};
 	uint64_t id = 0;
 	bool ok = true;
@@ -210,21 +231,26 @@ decode_rows(HaReader reader, const HaActivityBlock *block, const uint32_t *numbe
 		ok = ok && ha_activity_table_intern(table, filter->database_oid, &wanted[oid_label]);
 	for (uint32_t i = 0; filter->labels != NULL && i < labels; i++)
 		ok = ok && (filter->labels[i] == NULL || ha_activity_table_intern(table, filter->labels[i], &wanted[i]));
+	while (needed > 0 && wanted[needed - 1] == 0 && (filter->ignore_labels >> (needed - 1) & 1) != 0)
+		needed--;
 	for (uint64_t rows = get_number(&reader, reader.size); ok && rows > 0 && !reader.bad; rows--)
 	{
+		uint32_t read = 0;
 		bool matches;
 
 		id += get_number(&reader, UINT64_MAX);
 		matches = is_wanted(filter, (int64_t) id);
 		entry.id = filter->replace_id ? filter->id : (int64_t) id;
-		for (uint32_t i = 0; i < block->labels; i++)
+		for (; matches && read < needed; read++)
 		{
 			uint32_t label = number[get_number(&reader, strings - 1)];
 
-			matches = matches && (wanted[i] == 0 || label == wanted[i]);
-			if (i < labels && (filter->ignore_labels >> i & 1) == 0)
-				entry.label[i] = label;
+			matches = wanted[read] == 0 || label == wanted[read];
+			entry.label[read] = (filter->ignore_labels >> read & 1) == 0 ? label : 0;
 		}
+		skip_numbers(&reader, block->labels - read + (matches ? 0 : block->values));
+		if (!matches)
+			continue;
 		for (uint32_t i = 0; i < block->values; i++)
 		{
 			int64_t value = (int64_t) get_number(&reader, INT64_MAX);
@@ -232,7 +258,7 @@ decode_rows(HaReader reader, const HaActivityBlock *block, const uint32_t *numbe
 			if (i < values)
 				entry.value[i] = value;
 		}
-		ok = reader.bad || !matches || ha_activity_table_add_entry(table, &entry);
+		ok = reader.bad || ha_activity_table_add_entry(table, &entry);
 	}
 	return ok;
 }

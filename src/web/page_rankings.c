@@ -27,17 +27,18 @@ weight(const HaPageReading *reading, const List *list, const HaActivityRow *row)
 		0;
 }
 
-static bool
-add_list(HaPageReading *reading, const List *list, json_t *document)
+static uint32_t
+labels_of(const HaPageReading *reading, const List *list)
 {
-	const HaActivityTable *table;
+	return list->labels | (reading->trusted ? list->private_labels : 0);
+}
+
+static void
+add_rows(const HaPageReading *reading, const List *list, const HaActivityTable *table, json_t *document)
+{
 	double total = 0;
 	json_t *rows;
 
-	if (!ha_page_reading_rank(reading, list->kind, list->labels | (reading->trusted ? list->private_labels : 0),
-							  list->by_id, list->order))
-		return false;
-	table = reading->result.table;
 	for (uint32_t i = 0; i < ha_activity_table_count(table); i++)
 	{
 		HaActivityRow row = ha_activity_table_row(table, i);
@@ -57,7 +58,41 @@ add_list(HaPageReading *reading, const List *list, json_t *document)
 		json_array_append_new(rows, object);
 	}
 	json_object_set_new(document, list->key, rows);
+}
+
+static bool
+add_list(HaPageReading *reading, const List *list, json_t *document)
+{
+	if (!ha_page_reading_rank(reading, list->kind, labels_of(reading, list), list->by_id, list->order))
+		return false;
+	add_rows(reading, list, reading->result.table, document);
 	return true;
+}
+
+/* This adds a list from the last result, which must have its labels, so that the history is not read again. */
+static bool
+add_regrouped_list(HaPageReading *reading, const List *list, json_t *document)
+{
+	uint32_t labels = labels_of(reading, list) | (reading->database != NULL ? HA_PAGE_LABEL(HA_LABEL_DATABASE) : 0);
+	HaActivityTable *table = ha_activity_table_new(list->kind);
+	bool ok = table != NULL;
+
+	for (uint32_t i = 0; ok && i < ha_activity_table_count(reading->result.table); i++)
+	{
+		HaActivityRow row = ha_activity_table_row(reading->result.table, i);
+
+		row.id = list->by_id ? row.id : 0;
+		for (uint32_t label = 0; label < HA_ACTIVITY_LABELS_MAX; label++)
+			row.label[label] = (labels & HA_PAGE_LABEL(label)) != 0 ? row.label[label] : NULL;
+		ok = ha_activity_table_add(table, &row);
+	}
+	if (ok)
+	{
+		ha_activity_table_sort(table, list->order);
+		add_rows(reading, list, table, document);
+	}
+	ha_activity_table_free(table);
+	return ok || ha_fault(&reading->fault, NULL, "out of memory");
 }
 
 /* ---- Waits and statements ---- */
@@ -254,7 +289,9 @@ ha_page_add_rankings(HaPageReading *reading, json_t *document)
 									  .order = HA_CONNECTION_PEAK,
 									  .labels = UINT32_MAX};
 
-	return add_list(reading, &waits, document) && add_list(reading, &active, document) &&
+	return ha_page_reading_rank(reading, HA_ACTIVITY_SESSIONS, labels_of(reading, &waits) | labels_of(reading, &active),
+								true, HA_SESSION_SECONDS) &&
+		add_regrouped_list(reading, &waits, document) && add_regrouped_list(reading, &active, document) &&
 		ha_page_add_statements(reading, document) && ha_page_add_errors(reading, document) &&
 		(!reading->trusted || add_list(reading, &applications, document)) && add_growth(reading, document);
 }
