@@ -125,7 +125,7 @@ sub rows_of_causes
 # Each hour in the resolution of its age, an hour before it would be thinned.
 sub generate_week
 {
-	my ($databases, $is_ours) = @_;
+	my ($databases, $has_causes) = @_;
 	my $statement = "hashint8extended(s, 0), 'n1', 'db' || s % $databases, 'user' || s % $databases";
 	my $numbers = sub { return join ', ', map { "(1 + random() * $_ * seconds)::bigint" } @_ };
 	my %rows = (
@@ -140,7 +140,7 @@ sub generate_week
 			FROM generate_series(1, $STATEMENTS) s, generate_series(1, 5) w
 			WHERE random() + 0 * (s + w) < seconds / 25.0",
 		texts => "hashint8extended(s, 0), repeat(md5(s::text), 16), 2::bigint FROM generate_series(1, $STATEMENTS) s",
-		$is_ours ? rows_of_causes($databases, $statement, $numbers) : ());
+		$has_causes ? rows_of_causes($databases, $statement, $numbers) : ());
 	my %every_s = (texts => 86400, plans => 86400, ddl => 3600);
 
 	$dba->do("CREATE FUNCTION import(text, text, text) RETURNS void LANGUAGE c AS 'pg_haops', 'ha_api_history_import'");
@@ -315,7 +315,7 @@ for my $databases (@counts)
 	measure_cpu(\@sides);
 	each_of(\@sides, sub { $_[0]{throughput_ratio_quartiles} = throughput_ratios() });
 	each_of(\@sides, sub { end_clients('sessions', @{ $_[1]{clients} }) });
-	each_of(\@sides, sub { $_[0]{week_mb} = generate_week($databases, $_[1] == $sides[0]) });
+	each_of(\@sides, sub { $_[0]{week_mb} = generate_week($databases, $_[0]{version} ne '1.1') });
 	measure_idle_cpu(\@sides);
 	measure_views($sides[0]);
 	measure_hours(\@sides, $_) for qw(session_history statement_activity statement_changes);
