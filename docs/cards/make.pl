@@ -16,8 +16,10 @@ my $story = HaAlerts->new(nodes => 2, witnesses => 1, keyword => 'pg_haops',
 my ($cluster, $receiver) = ($story->cluster, $story->receiver);
 
 $cluster->until_streaming('n2', 'n1');
-my $disk = q{SELECT '14 GB' AS free, thing AS path, 'n1' AS node, value FROM public.trouble
-	WHERE rule = 'disk'};
+my $disk = q{SELECT '14 GB' AS free, thing AS path, 'n1' AS node, value,
+	'Table public.orders in database shop grew by 9 GB in the last hour.' AS growth,
+	'数据库 shop 中的表 public.orders 最近一小时增长了 9 GB。' AS growth_zh
+	FROM public.trouble WHERE rule = 'disk'};
 my $lag = q{SELECT thing AS node, value FROM public.trouble WHERE rule = 'lag'};
 for my $rule ([ disk_used => $disk ], [ lag_bytes => $lag ])
 {

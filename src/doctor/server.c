@@ -59,6 +59,10 @@ static const struct
 	{IDLE_SLOTS_SQL, "%s retains WAL for inactive replication slots: %s",
 	 "if a slot is left from repmgr, Patroni or a removed server, drop it with pg_drop_replication_slot() on the "
 	 "leader"},
+	{"SELECT slot_name FROM pg_replication_slots WHERE slot_name = 'haops_backup' AND NOT active"
+	 " AND NOT pg_is_in_recovery()",
+	 "the backup server receives no WAL from the leader %s: the slot %s is not in use",
+	 "check its log; after replace, leave or rotate-key it needs the new key from pg_haops backup-key"},
 	{MISSING_SLOTS_SQL, "%s has slots in synchronized_standby_slots that do not exist: %s",
 	 "remove them from that setting: consumers of logical failover slots would wait for them forever"},
 	{HA_UNLOGGED_DATABASES_SQL, "%s has unlogged tables or sequences in database %s",

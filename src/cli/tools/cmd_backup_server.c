@@ -47,7 +47,7 @@ static const HaOption options[] =
 	{{"dir", HA_OPTION_TEXT, &order.directory, "DIR", "the repository; created if missing"},
 	 {"key", HA_OPTION_TEXT, &order.key_file, "FILE",
 	  "file with the output of pg_haops backup-key;\nwith --service also - for standard input"},
-	 {"through", HA_OPTION_TEXT, &given.join, "HOST[:PORT]", "address of any member; needed at the first start"},
+	 {"through", HA_OPTION_TEXT, &given.join, "HOST[:PORT]", "a node's PostgreSQL address; needed at the first start"},
 	 {"at", HA_OPTION_TEXT, &order.at, "'DAY HH:MM'", "when the schedule begins (Sun 01:00)"},
 	 {"full-every", HA_OPTION_TEXT, &given.full_every, "TIME", "time between full backups, in s, min, h or d (7d)"},
 	 {"incremental-every", HA_OPTION_TEXT, &given.incremental_every, "TIME",

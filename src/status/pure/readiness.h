@@ -19,7 +19,9 @@
 	  "add a standby with pg_haops join, or set a standby's priority above 0", \
 	  "用 pg_haops join 添加备库，或把某个备库的优先级设为大于 0") \
 	X(NO_MAJORITY, "if the leader fails, too few voters are running to elect a new one", \
-	  "在线的投票成员不足，主库故障后无法选出新主库", "start the members that do not answer", "启动没有应答的成员") \
+	  "在线的投票成员不足，一旦主库再故障，将无法选出新主库", \
+	  "start the members that do not answer; replace a lost one with pg_haops replace", \
+	  "启动没有应答的成员；无法恢复的，用 pg_haops replace 替换") \
 	X(NONE_READY, "no standby is ready to take over: each is down, behind, blocked or still joining", \
 	  "没有可以接管的备库：备库均已宕机、落后、受阻或尚未完成加入", \
 	  "start the standbys that are down, fix what blocks them, or wait until they have caught up", \

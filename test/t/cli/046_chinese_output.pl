@@ -77,6 +77,7 @@ $cluster->stop('n2');
 $cluster->until_true(sub { $cluster->member('n2')->{state} eq 'silent' }, 'n2 is silent');
 $said = all_in_chinese('n1', 'standby down');
 like($said->{doctor}, qr/^严重     n2.*连接被拒绝/m, 'an error of the system is translated');
+like($said->{$_}, qr{docs/zh-CN/troubleshooting[.]md}, "$_ names the Chinese page") for qw(status doctor);
 
 $cluster->stop('n1');
 all_in_chinese('n1', 'nodes down');

@@ -133,6 +133,8 @@ test_discarded_commits(void **state)
 		assert_non_null(
 			strstr(card.title, language == HA_LANGUAGE_ZH ? "n2 上的 19124 个提交" : "19124 commits on n2"));
 		assert_non_null(strstr(card.detail, language == HA_LANGUAGE_ZH ? "已保留在 /a/lost/1" : "saved in /a/lost/1"));
+		assert_int_equal(strcmp(card.field[card.field_count - 1].value, "docs/zh-CN/troubleshooting.md") == 0,
+						 language == HA_LANGUAGE_ZH);
 		ha_notification_of_event(&notification, &event, &context);
 		assert_non_null(strstr(notification.description, "/a/lost/1"));
 	}
