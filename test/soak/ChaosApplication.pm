@@ -52,7 +52,11 @@ sub supervise
 	return;
 }
 
-sub acknowledged { my ($self, $name) = @_; return $self->{cluster}->log_of("jobs-$name") =~ /^acknowledged (\S{36})$/mg }
+sub acknowledged
+{
+	my ($self, $name) = @_;
+	return $self->{cluster}->log_of("jobs-$name") =~ /^acknowledged (\S{36})$/mg;
+}
 
 # This function records the anonymous memory of the largest process of each kind.
 sub sample_memory
@@ -152,7 +156,7 @@ sub judge_restore
 	$cluster->run_ok(qw(pg_ctl stop -D), $data);
 	my @missing = grep { !$there{$_} } @rows, @jobs;
 
-	$report->('restored: %d acknowledged rows and %d jobs, of which %d are missing; %d runs of pg_cron; %d good backups',
+	$report->('restored: %d acknowledged rows and %d jobs, of which %d are missing; %d runs of pg_cron; %d backups',
 		scalar @rows, scalar @jobs, scalar @missing, $runs, scalar $backup->good);
 	return (@missing ? "the restore lacks acknowledged rows, such as $missing[0]" : (),
 		@jobs && $runs ? () : 'pg-boss or pg_cron has not written anything');

@@ -133,8 +133,8 @@ isnt(($cluster->run('psql', '-Xw', $as_backup, '-c', 'SELECT'))[0], 0, 'a new ke
 $hidden->finish;
 unlike($late, qr/4711/, 'also from a login that was drawn out');
 $cluster->until_logged('backup', qr/replace the key file/);
-like(($cluster->run(qw(pg_haops doctor --data), $cluster->data('n1')))[1], qr/backup server receives no WAL.*backup-key/s,
-	'doctor says that it is locked out');
+like(($cluster->run(qw(pg_haops doctor --data), $cluster->data('n1')))[1],
+	qr/backup server receives no WAL.*backup-key/s, 'doctor says that it is locked out');
 $backup->renew_key;
 $backup->until_received;
 is(scalar @{ $backup->catalog->{restore_windows} }, 1, 'with a new file it goes on, without a hole');
