@@ -33,6 +33,9 @@ sub miss
 
 $backup->start('--drill-every', 'never');
 $backup->until_good(1);
+# A standby waits for the backup server only if it has a copy of that server's slot.
+$cluster->until_true(sub { $cluster->sql('n2', "SELECT 1 FROM pg_replication_slots WHERE slot_name = 'haops_backup'") },
+	'n2 knows of the backup server');
 my @missed = miss(12);
 ok(!-e $cluster->data('n1') . "/pg_wal/$missed[1]", 'the leader has removed WAL');
 
