@@ -131,7 +131,8 @@ tell_notes(HaEngine *engine)
 	{
 		const HaNote *note = &engine->effects.note[i];
 		const HaMember *member = ha_config_member(&engine->node.hard.config, note->member);
-		HaEventRecord record = ha_event_of_note(note, member != NULL ? member->name : NULL);
+		const char *removed = note->kind == HA_NOTE_MEMBER_DROPPED ? engine->last_name[note->member] : NULL;
+		HaEventRecord record = ha_event_of_note(note, member != NULL ? member->name : removed);
 
 		if (note->kind == HA_NOTE_ELECTED)
 			engine->witness_term_us = engine->node.now.boot_us;
@@ -149,7 +150,11 @@ tell_declared(HaEngine *engine)
 
 	if (ha_version_compare(engine->members, engine->node.hard.config.version) != 0)
 	{
-		engine->members = engine->node.hard.config.version;
+		const HaConfig *config = &engine->node.hard.config;
+
+		engine->members = config->version;
+		for (uint32_t i = 0; i < config->member_count; i++)
+			memcpy(engine->last_name[config->member[i].id], config->member[i].name, HA_NAME_SIZE);
 		if (engine->peers != NULL)
 			ha_peers_set_members(engine->peers, &engine->node.hard.config);
 		if (world->members != NULL)

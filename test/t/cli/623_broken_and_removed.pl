@@ -61,6 +61,7 @@ like(join_again($cluster), qr/witness started/, 'a member may be started with it
 like(join_again($other), qr/^1 .*witness of another cluster/s, 'not for another cluster');
 like(told(qw(leave --member w1)), qr/^only two voters remain.*^stop the witness process of w1/ms,
 	'leave says what the removal of a witness means');
+like(told('events'), qr/member "w1" was removed/, 'the event names the removed member');
 like(join_again($cluster), qr/^1 .*was removed from the cluster.*delete the directory/s, 'nor after it has left');
 
 undef $other;
