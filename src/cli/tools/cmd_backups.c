@@ -266,7 +266,8 @@ verify_all(const HaCatalog *catalog, bool *well, HaFault *fault)
 
 /* ---- Commits ---- */
 
-#define COMMIT_FORMAT "%-31s %10s %10s  %-48s  "
+#define COMMIT_FORMAT "%-31s %10s %10s  %-*s  "
+#define CHANGES_COLUMNS 48
 #define DROPS_NAMED 10
 #define SEGMENTS_AFTER_UNTIL 2
 
@@ -325,7 +326,8 @@ print_commit(Listing *listing, const HaWalRecord *record)
 		what = ha_path("%s%s%s", what.text, what.text[0] != '\0' ? "; " : "", rows.text);
 	listing->printed++;
 	return printf(COMMIT_FORMAT HA_LSN_FORMAT "\n", ha_moment_exact(record->wall_us).text,
-				  HA_ARG_INT(record->ended_xid), ha_moment_size(tally->bytes).text, what.text,
+				  HA_ARG_INT(record->ended_xid), ha_moment_size(tally->bytes).text,
+				  ha_command_field_width(what.text, CHANGES_COLUMNS), what.text,
 				  HA_LSN_ARGS(tally->database_drop != 0 ? tally->database_drop : record->start)) > 0;
 }
 
@@ -387,11 +389,13 @@ list_commits(const HaCatalog *catalog, HaFault *fault)
 					   ha_moment_text(from->ended_us).text);
 	if (listing.from_us > ha_clock_wall_us())
 		ha_command_say("%s is in the future", ha_moment_text(listing.from_us).text);
+	else if (given.commits[0] != '\0')
+		ha_command_say("listing the commits since %s", ha_moment_text(listing.from_us).text);
 	tell_other_histories(catalog, &listing);
 	listing.until = ha_plan_horizon(catalog, from->end_lsn, listing.until_us);
 	scan.until_lsn = listing.until;
 	scan.until_us = listing.until_us;
-	printf(COMMIT_FORMAT "%s\n", "committed", "xid", "WAL", "changes", "position");
+	printf(COMMIT_FORMAT "%s\n", "committed", "xid", "WAL", CHANGES_COLUMNS, "changes", "position");
 	ok = ha_plan_read(catalog, from, scan, from->start_lsn - from->start_lsn % repository.segment_bytes, fault);
 	if (!ha_drop_tracker_close(&listing.tracker, fault) || !ha_commit_tally_close(&listing.tally, fault) || !ok)
 		return false;

@@ -127,6 +127,10 @@ unlike($commits, qr/kept/, 'but none that is temporary, new, rewritten or whose 
 like($commits, qr/removed files/, 'other commits that remove files are marked');
 like(($backup->run(qw(backups --commits --table 商店.LOW)))[1], qr/\A.*\n.* DROP TABLE 商店\.low .*\n\z/,
 	'a table is searched for without a time');
+my (undef, $chinese, $remarks) = $backup->run(qw(backups --table 商店.LOW --commits), '2020-01-01 00:00');
+my ($heading, $line) = split /\n/, $chinese =~ s/商店/wide/gr;
+is(rindex($line, ' '), rindex($heading, ' '), 'a Chinese character takes two columns');
+like($remarks, qr/listing the commits since 2020-01-01 00:00:00 ?[-+]\d/, 'the time is repeated with its date and zone');
 
 refused(qr/no DROP or TRUNCATE of this table/, 'a table that was never dropped', 'kept');
 refused(qr/specify --table 'shop\."Big Sales"' --database 'shop/, "the candidate for $_", $_)
