@@ -476,7 +476,8 @@ has_regressed(Comparison *c, Statement *statement, HaSlowdown *slowdown)
 	is_much_slower = now->ms > 10 * usual->ms;
 	reads_more = now->blocks > 10 * usual->blocks &&
 		now->blocks / (1 + now->rows) > 5 * usual->blocks / (1 + usual->rows);
-	has_grown = now->ms > UNUSUAL * usual->ms && now->blocks / (1 + now->rows) > 2 * usual->blocks / (1 + usual->rows);
+	has_grown = ha_slowdown_has_grown(now->ms, usual->ms, now->blocks / (1 + now->rows),
+									  usual->blocks / (1 + usual->rows));
 	slowdown->added_s = statement->now[SECONDS] - usual->ms / 1000 * now->calls;
 	if (statement->past_calls < 10 || slowdown->added_s < NOTICED_S ||
 		(now->calls * minutes < 2 && statement->now[SECONDS] < WAITS_S / 3.0) || !(is_much_slower || has_grown))

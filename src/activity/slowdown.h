@@ -77,6 +77,13 @@ typedef struct HaSlowdowns
 extern bool ha_slowdowns_now(const HaActivityQuery *period, int64_t well_ms, HaSlowdowns *found, HaFault *fault);
 extern bool ha_slowdowns_of_period(const HaActivityQuery *period, HaSlowdowns *found, HaFault *fault);
 
+/* A call that has grown so much has regressed if its plan shows dead rows behind a snapshot. */
+static inline bool
+ha_slowdown_has_grown(double time, double usual_time, double blocks, double usual_blocks)
+{
+	return time > 3 * usual_time && blocks > 2 * usual_blocks;
+}
+
 /* This function says what has happened to a statement during the period. `has_slowed` if it used to be faster. */
 extern bool ha_statement_cause(const HaActivityQuery *period, const char *database, int64_t id, bool has_slowed,
 							   HaCause *cause, HaFault *fault);

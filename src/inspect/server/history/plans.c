@@ -6,6 +6,7 @@
 #include "inspect/server/history/plans.h"
 
 #include "activity/pure/redact.h"
+#include "activity/slowdown.h"
 #include "common/clock.h"
 #include "inspect/server/history/plan_job.h"
 #include "inspect/server/history/writer.h"
@@ -23,6 +24,9 @@
 #define REGULAR_SAMPLES 30
 #define CHANGE_FACTOR 4
 #define SLOWDOWN_FACTOR 8
+#define GROWTH_PLANS \
+	3 /* Dead rows pile up slowly, so the first plan of a statement that has grown may be too early. \
+	   */
 #define HISTORY_SHARE 128 /* A day's unchanged plans take this part of the history, and changed ones as much again. */
 
 typedef struct Calls
@@ -44,6 +48,7 @@ typedef struct Statement
 	uint64 chosen_sample;
 	uint64 planned_sample; /* 0 = never */
 	int false_alarms;	   /* Each early plan with an unchanged shape doubles the wait for the next early one. */
+	int growth_plans; /* So many plans were made because it had grown, and have left those two figures as they were. */
 	bool due;
 	bool early;
 	uint64 shape;
@@ -118,6 +123,14 @@ follow(const HaPlanKey *key)
 	return statement;
 }
 
+/* From this point on, statement_regression looks for dead rows in the statement's plan. */
+static bool
+has_grown(const Statement *statement)
+{
+	return statement->planned_blocks > 0 &&
+		ha_slowdown_has_grown(statement->mean_ns, statement->planned_ns, statement->blocks, statement->planned_blocks);
+}
+
 static void
 schedule(Statement *statement)
 {
@@ -127,7 +140,8 @@ schedule(Statement *statement)
 		statement->mean_ns > SLOWDOWN_FACTOR * statement->planned_ns;
 
 	statement->early |= statement->planned_sample != 0 && changed && age >= UINT64CONST(1) << statement->false_alarms;
-	statement->due |= statement->early || statement->planned_sample == 0 || age >= REGULAR_SAMPLES;
+	statement->due |= statement->early || statement->planned_sample == 0 || age >= REGULAR_SAMPLES ||
+		has_grown(statement);
 	any_due |= statement->due;
 }
 
@@ -324,11 +338,18 @@ post(HaJobTarget *target, const List *ready, int64 now_ms)
 			continue;
 		ha_plan_request_write(request,
 							  &(HaPlanRequest){statement->key.id, statement->key.user, is_stored ? statement->shape : 0,
-											   statement->blocks, statement->early, statement->text});
+											   statement->blocks, statement->early || has_grown(statement),
+											   statement->text});
 		statement->due = false;
 		statement->planned_sample = sample_number;
-		statement->planned_blocks = statement->blocks;
-		statement->planned_ns = statement->mean_ns;
+		statement->growth_plans = !statement->early && has_grown(statement) ?
+			(statement->growth_plans + 1) % GROWTH_PLANS :
+			0;
+		if (statement->growth_plans == 0)
+		{
+			statement->planned_blocks = statement->blocks;
+			statement->planned_ns = statement->mean_ns;
+		}
 		count++;
 	}
 	ha_job_queue_post(&queue, target, request);
