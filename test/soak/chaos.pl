@@ -388,7 +388,15 @@ sub allow_needed_clones
 		open(my $file, '<', $cluster->state_file($name, 'needs_clone')) or next;
 		my ($why) = (<$file> // '') =~ /(.* pg_rewind cannot repair .*)/ or next;
 
-		$cluster->order_sql($name, 'ALTER SYSTEM SET pg_haops.auto_clone = on', 'SELECT pg_reload_conf()');
+		# After an interrupted rewind PostgreSQL does not run, so the operator follows the advice of the status.
+		if (-e $cluster->dir . '/.s.PGSQL.' . $cluster->node($name)->{port})
+		{
+			$cluster->order_sql($name, 'ALTER SYSTEM SET pg_haops.auto_clone = on', 'SELECT pg_reload_conf()');
+		}
+		elsif (!grep { $cluster->lives($_) } @{ $cluster->{copying}{$name} })
+		{
+			ChaosFaults::clone($cluster, $name);
+		}
 		next if $run->{cloned}{"$name $why"}++;
 		report('%s may clone itself: %s', $name, $why);
 		$figure{clones}++;
