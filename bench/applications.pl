@@ -110,18 +110,23 @@ sub timeouts
 	};
 }
 
-# The dump takes a minute. A longer wait would become critical, which rightly sends a second card.
+# The dump goes on 50 s after the migration has begun to wait, however long Rails takes to start. A longer wait would
+# become critical, which rightly sends a second card.
 sub migration_behind_dump
 {
 	my @migration = Programs::migration($shop, 'add_column :issues, :coupon, :text');
 
 	browse(0.5, \&Programs::show_issue) for 1, 2;
 	return sub {
-		$shop->{clients}{ $shop->spawn('dump', 'sh', '-c', 'pg_dump "$0" | (sleep 60; wc -c)',
-			$shop->conninfo(name => 'pg_dump', user => 'deploy')) } = 1;
+		$shop->{clients}{ $shop->spawn('dump', 'sh', '-c',
+			'pg_dump "$0" | (until [ -e "$1" ]; do sleep 0.2; done; sleep 50; wc -c)',
+			$shop->conninfo(name => 'pg_dump', user => 'deploy'), $shop->dir . '/waits') } = 1;
 		$shop->until_true(sub { $shop->sql('n1', "SELECT 1 FROM pg_stat_activity WHERE query ~ '^COPY'") },
 			'it copies');
 		$shop->{clients}{ $shop->spawn('migration', @migration) } = 1;
+		$shop->until_true(sub { $shop->sql('n1', "SELECT 1 FROM pg_stat_activity WHERE query ~ '^ALTER'") },
+			'it waits');
+		HaBackup::write_file($shop->dir . '/waits', '');
 	};
 }
 
