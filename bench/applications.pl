@@ -201,9 +201,9 @@ sub run
 
 	printf "%-22s %-22s %8s %14d  %s\n", $incident->{name},
 	  @cards ? ($cards[0]{rule}, sprintf('%.0f', $cards[0]{at} - $began)) : qw(- -), $earlier, $verdict;
-	Shop::print_card($_, $began, 1) for $option{cards} || $verdict ne 'ok' ? @all : ();
+	Shop::print_card($_, $began, 1) for $option{cards} || $verdict !~ /^ok/ ? @all : ();
 	$shop->end;
-	return $verdict eq 'ok';
+	return scalar($verdict =~ /^ok/);
 }
 
 Programs::install();
