@@ -104,8 +104,10 @@ sub judge_crashes
 	my ($self) = @_;
 	my @crashes;
 
-	for my $log (map { $self->{cluster}->log_of($_) } $self->{cluster}->names)
+	for my $name ($self->{cluster}->names)
 	{
+		# pgaudit writes 100 MB an hour, in which the patterns below would take hours.
+		my $log = join "\n", grep { /PANIC|terminated by signal/ } split /\n/, $self->{cluster}->log_of($name);
 		my %full = map { $_ => 1 } $log =~ /\[(\d+)\].* PANIC: .*No space left/g;
 
 		while ($log =~ /^(.*\(PID (\d+)\) was terminated by signal (?:4|6|7|8|11)\b.*)/mg)
