@@ -130,7 +130,7 @@ like(($backup->run(qw(backups --commits --table 商店.LOW)))[1], qr/\A.*\n.* DR
 my (undef, $chinese, $remarks) = $backup->run(qw(backups --table 商店.LOW --commits), '2020-01-01 00:00');
 my ($heading, $line) = split /\n/, $chinese =~ s/商店/wide/gr;
 is(rindex($line, ' '), rindex($heading, ' '), 'a Chinese character takes two columns');
-like($remarks, qr/listing the commits since 2020-01-01 00:00:00 ?[-+]\d/, 'the time is repeated with its date and zone');
+like($remarks, qr/listing the commits since 2020-01-01 00:00:00 ?[-+]\d/, 'the time is repeated with date and zone');
 
 refused(qr/no DROP or TRUNCATE of this table/, 'a table that was never dropped', 'kept');
 refused(qr/specify --table 'shop\."Big Sales"' --database 'shop/, "the candidate for $_", $_)
