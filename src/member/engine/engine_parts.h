@@ -72,8 +72,7 @@ struct HaEngine
 	HaUs witness_term_us;			  /* when a witness's higher term was last believed, or an election won */
 	HaUs went_back_us[HA_ID_MAX + 1]; /* until then it is not told again of that member */
 
-	/* The last name of each member is kept, because the note of its removal comes after the configuration has lost it.
-	 */
+	/* These names are kept, because the configuration no longer has a member when its removal is reported. */
 	char last_name[HA_ID_MAX + 1][HA_NAME_SIZE];
 
 	HaRelayLink relay;

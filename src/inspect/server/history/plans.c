@@ -24,9 +24,7 @@
 #define REGULAR_SAMPLES 30
 #define CHANGE_FACTOR 4
 #define SLOWDOWN_FACTOR 8
-#define GROWTH_PLANS \
-	3 /* Dead rows pile up slowly, so the first plan of a statement that has grown may be too early. \
-	   */
+#define GROWTH_PLANS 3	  /* Dead rows pile up slowly, so one plan may come too early to show them. */
 #define HISTORY_SHARE 128 /* A day's unchanged plans take this part of the history, and changed ones as much again. */
 
 typedef struct Calls
@@ -48,7 +46,7 @@ typedef struct Statement
 	uint64 chosen_sample;
 	uint64 planned_sample; /* 0 = never */
 	int false_alarms;	   /* Each early plan with an unchanged shape doubles the wait for the next early one. */
-	int growth_plans; /* So many plans were made because it had grown, and have left those two figures as they were. */
+	int growth_plans;	   /* This counts the plans made for growth, which keep planned_blocks and planned_ns. */
 	bool due;
 	bool early;
 	uint64 shape;
