@@ -75,13 +75,17 @@ pass('R39: and decodes');
 
 # ---- Without it ----
 
+# A WAL sender that has something to send, such as autovacuum's WAL, ends by itself. This one is frozen, so that the
+# maintenance worker always comes first.
+my $sender = $cluster->sql($old, "SELECT active_pid FROM pg_replication_slots WHERE slot_name = 'changes'");
 my $worker = $cluster->ha_worker($old);
-kill 'STOP', $worker;
+kill 'STOP', $sender, $worker;
 my $new = $cluster->until_writable(30, $cluster->others($old));
+$cluster->until_logged($old,
+	qr/terminating process $sender, which uses replication slot "changes", because .* does not hold the lease/);
+kill 'CONT', $sender;
 $cluster->until_true(sub { !$cluster->lives($consumer) }, 'the consumer is sent away');
 pass('R39: a primary without the lease decodes no more');
-$cluster->until_logged($old,
-	qr/terminating process \d+, which uses replication slot "changes", because this server does not hold the lease/);
 $consumer = follow_changes($old);
 $cluster->until_true(sub { !$cluster->lives($consumer) }, 'it is sent away again');
 $cluster->until_logged('consumer', qr/does not hold the lease of the leader: cannot start logical decoding/);
