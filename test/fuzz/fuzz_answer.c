@@ -85,6 +85,17 @@ try_marker(const char *text)
 		  again.term == marker.term && again.tries == marker.tries && strcmp(again.lost, marker.lost) == 0);
 }
 
+/* What is shown is one line of valid UTF-8, whatever came. */
+static void
+check_shown(const char *shown)
+{
+	for (size_t left = strlen(shown), bytes; left > 0; shown += bytes, left -= bytes)
+	{
+		bytes = ha_text_char_bytes(shown, left);
+		CHECK(bytes > 0 && (unsigned char) *shown >= ' ' && *shown != 0x7F);
+	}
+}
+
 static void
 try_receiver(const char *text, size_t length)
 {
@@ -92,27 +103,18 @@ try_receiver(const char *text, size_t length)
 	char reason[256] = "";
 
 	(void) ha_feishu_judge(&answer, 1000, reason, sizeof(reason));
-	for (const char *c = reason; *c != '\0'; c++)
-		CHECK(*c >= ' ' && *c <= '~');
+	check_shown(reason);
 }
 
-/* What is shown is one line of valid UTF-8, whatever came. */
 static void
 try_foreign(const char *text, size_t length)
 {
 	char shown[600];
 	HaText out = ha_text(shown, sizeof(shown));
-	size_t at = 0;
 
 	ha_text_add_foreign(&out, text, length);
 	CHECK(out.length < sizeof(shown) && strlen(shown) == out.length);
-	while (at < out.length)
-	{
-		size_t bytes = ha_text_char_bytes(shown + at, out.length - at);
-
-		CHECK(bytes > 0 && (unsigned char) shown[at] >= ' ' && shown[at] != 0x7F);
-		at += bytes;
-	}
+	check_shown(shown);
 }
 
 int
