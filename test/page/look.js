@@ -1,11 +1,12 @@
 /*
  * Opens the page in Chromium, waits until its text matches, and prints what it saw as one line of JSON.
  *
- *     node look.js URL PATTERN [PICTURE [WIDTH [blocker|statement|views]]]
+ *     node look.js URL PATTERN [PICTURE [WIDTH [blocker|statement|views|stay]]]
  *
  * With "blocker" it then clicks the top of the lock waits in the chart, and the first blocker. Last, it tries the
  * other ways to choose a period. With "statement" it leaves a statement's view, and returns by the list of statements.
  * With "views" it goes from the overview to a statement and its table, and then through the other views.
+ * With "stay" it waits for two more refreshes, and reports an error if the chart vanishes after it has been drawn.
  */
 'use strict';
 const { chromium } = require('playwright-core');
@@ -132,12 +133,22 @@ async function look(url, pattern, picture, width, action) {
 			requestAnimationFrame(() => setTimeout(() => (window.drawn_ms = Math.round(performance.now()))));
 		}).observe(document, { childList: true, subtree: true }),
 	);
+	if (action === 'stay')
+		await page.addInitScript(() => {
+			let drawn = false;
+			new MutationObserver(() => {
+				const there = Boolean(document.querySelector('#sessions'));
+				if (drawn && !there) console.error('the chart has vanished');
+				drawn = there;
+			}).observe(document, { childList: true, subtree: true });
+		});
 	await page.goto(url);
 	await page
 		.getByRole('main')
 		.filter({ hasText: new RegExp(pattern, 's') })
 		.waitFor({ timeout: 25000 })
 		.catch(() => {});
+	if (action === 'stay') await page.waitForResponse(/now\.json/).then(() => page.waitForResponse(/now\.json/));
 	if (action === 'blocker') await clickToBlocker(page);
 	if (action === 'statement') await leaveAndReturn(page);
 	const views = action === 'views' && (await visitViews(page, picture));

@@ -177,6 +177,7 @@ function take(answer) {
 	if (now && (answer.cluster.leader !== now.cluster.leader || answer.verdict.code !== now.verdict.code))
 		askedPast = 0; /* the line moves at once */
 	now = answer;
+	refreshPeriods(); /* The view depends on the login, and must not be drawn from the document of another view. */
 }
 async function turn() {
 	if (!document.hidden || !now) {

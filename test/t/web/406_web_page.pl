@@ -180,7 +180,7 @@ is($seen->{plans}[0]{x}, $seen->{plans}[1]{x}, "the card's own link works after 
 
 $cluster->set($next, "pg_haops.web_password_file = ''");
 $cluster->until_code($next, '/now.json', 200);
-$seen = look($next, 'without a password', 'need a login.*pg_haops page NAME.*22012', $view);
+$seen = look($next, 'without a password', 'need a login.*pg_haops page NAME.*22012', $view, '', 'stay');
 unlike($seen->{text}, qr/\d{15}|max\(note|till|division|DROP/, 'the link then reveals nothing');
 
 undef $cluster;
