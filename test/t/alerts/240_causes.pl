@@ -11,7 +11,7 @@ my $story = HaAlerts->new(class => 'HaWeb', nodes => 2, witnesses => 1, receiver
 	channels => { ops => 'feishu', zh => [ 'feishu', 'language = zh' ] },
 	options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\nautovacuum = off\n"
 	  . "pg_haops.statements_interval = 1s\npg_haops.health_interval = 1s\ndeadlock_timeout = 100ms\n"
-	  . "max_standby_streaming_delay = -1\nmax_parallel_workers_per_gather = 0\n");
+	  . "max_standby_streaming_delay = -1\nhot_standby_feedback = on\nmax_parallel_workers_per_gather = 0\n");
 my $cluster = $story->cluster;
 my $leader = $cluster->leader;
 my $standby = $leader eq 'n1' ? 'n2' : 'n1';
@@ -192,10 +192,11 @@ subtest 'a standby' => sub {
 	ok($story->until_sql("SELECT max(value[13]) > 5000 FROM haops_internal.history('load', '-infinity', 'infinity')
 		WHERE label[1] = '$standby'", 'the lag is stored'), 'the history has the lag');
 
+	# The standby catches up first and gives feedback, so that replay cancels no query but the one below.
 	enable('recovery_conflicts', 0);
 	$report->do('COMMIT');
-	$report->do('ALTER SYSTEM SET max_standby_streaming_delay = 0; SELECT pg_reload_conf()');
 	$cluster->until_replayed($leader, $standby);
+	$report->do('ALTER SYSTEM SET max_standby_streaming_delay = 0; SELECT pg_reload_conf()');
 	$report->begin('SELECT count(*), pg_sleep(60) FROM pay');
 	$cluster->until_true(
 		sub { $cluster->sql($standby, "SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep'") },
