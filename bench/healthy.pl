@@ -256,7 +256,8 @@ $figure{writes_on_new_leader} = $shop->sql($leader,
 	"SELECT tup_inserted + tup_updated FROM pg_stat_database WHERE datname = 'shop'");
 $figure{redmine_answers} = $ask->(Programs::show_issue()) || $ask->(Programs::show_issue()) ? 'yes' : '';
 $figure{jobs_in_last_minute} = $shop->run_ok(qw(psql -XAt -c),
-	"SELECT count(*) FROM pgboss.job WHERE completed_on > now() - interval '1 min'",
+	"SELECT CASE count(DISTINCT name) WHEN 2 THEN count(*) ELSE 0 END FROM pgboss.job
+	WHERE name IN ('standard', 'singleton') AND completed_on > now() - interval '1 min'",
 	$shop->conninfo(name => 'psql')) + 0;
 $figure{rules_not_evaluated} = $shop->sql($leader,
 	"SELECT string_agg(DISTINCT rule, ' ') FROM haops.alert_evaluation WHERE NOT known");

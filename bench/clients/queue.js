@@ -11,6 +11,13 @@ async function main(policy, jobsPerSecond, workers) {
 	await boss.start();
 	await boss.createQueue(policy, { policy });
 
+	// A job that a stopped worker has left active blocks a singleton queue until it expires, after 15 minutes.
+	const abandoned = await boss.getDb().executeSql(
+		"SELECT id FROM pgboss.job WHERE name = $1 AND state = 'active'", [policy]);
+	for (const job of abandoned.rows) {
+		await boss.fail(policy, job.id);
+	}
+
 	// Only one job of a singleton queue is active. The other workers then get duplicate keys, which pg-boss ignores.
 	const batchSize = policy === 'singleton' ? 1 : jobsPerSecond;
 	for (let i = 0; i < workers; i++) {
