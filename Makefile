@@ -60,9 +60,9 @@ WERROR ?= -Werror
 SERVER_LIBS = -lpq -lssl -lcrypto -lrt
 HAOPS_LIBS = -lmicrohttpd -lz -lcrypt -lcurl -ljansson -lm -pthread $(SERVER_LIBS)
 
-# Pure code has nothing but C11. Frontend code sees Linux and libpq, but not the server.
+# Pure code has nothing but standard C. Frontend code sees Linux and libpq, but not the server.
 WARNINGS = -Wall -Wextra -Wmissing-prototypes -Wstrict-prototypes -Wpointer-arith -Wvla $(WERROR)
-COMMON_FLAGS = -std=c11 -Isrc -g -fPIC -fvisibility=hidden -fno-omit-frame-pointer $(WARNINGS)
+COMMON_FLAGS = -std=$(C_STANDARD) -Isrc -g -fPIC -fvisibility=hidden -fno-omit-frame-pointer $(WARNINGS)
 WORLD_FLAGS = -D_GNU_SOURCE $(VERSION_FLAG) -I$(PG_CLIENT_INCLUDE)
 is_pure = $(filter %/pure,$(@D))
 KIND_FLAGS = $(if $(is_pure),,$(WORLD_FLAGS)) -Wno-missing-field-initializers
@@ -123,6 +123,10 @@ no-server:
 clean:
 	rm -rf $(EXTRA_CLEAN) $(DATA_built) pg_haops.so
 endif
+
+# The code is compiled as C23. A database server often has only its distribution's older compiler, which gets C11.
+# This stands after PGXS, because that sets CC.
+C_STANDARD := $(shell $(CC) -std=c23 -E -x c /dev/null >/dev/null 2>&1 && echo c23 || echo c11)
 
 # All server code includes compat.h first, and most files take longer to parse that than to compile, so it is
 # precompiled. A compiler that cannot use the .gch file reads the one-line header beside it.

@@ -27,7 +27,8 @@ CLANG_FUZZ ?= clang
 
 # In `make test` the fuzz targets share the unit tests' build; longer fuzzing has its own, which traces comparisons.
 # With sanitizers only pure code is optimized: for the rest that takes longer than its tests run.
-SANITIZE = -gline-tables-only -fsanitize=address,undefined -fno-sanitize-recover=all
+# These builds are C11, so that every run of the tests shows that older compilers can still build the code.
+SANITIZE = -std=c11 -gline-tables-only -fsanitize=address,undefined -fno-sanitize-recover=all
 VARIANT_asan = $(if $(is_pure),-O1) $(SANITIZE) \
 	-fsanitize-coverage=inline-8bit-counters,pc-table
 VARIANT_fuzz = -O1 $(SANITIZE) -fsanitize=fuzzer-no-link

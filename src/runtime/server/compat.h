@@ -50,6 +50,16 @@
 #define waitLink links /* of PGPROC */
 #endif
 
+/* PostgreSQL 15 declares the callbacks of tree walks with empty parentheses, which in C23 mean "no arguments". */
+#if PG_VERSION_NUM < 160000
+#include "nodes/nodeFuncs.h"
+#define expression_tree_walker(node, walker, context) expression_tree_walker(node, (void *) (walker), context)
+#define raw_expression_tree_walker(node, walker, context) raw_expression_tree_walker(node, (void *) (walker), context)
+#define expression_tree_mutator(node, mutator, context) expression_tree_mutator(node, (void *) (mutator), context)
+#define query_tree_walker(query, walker, context, flags) query_tree_walker(query, (void *) (walker), context, flags)
+#define query_tree_mutator(query, mutator, context, flags) query_tree_mutator(query, (void *) (mutator), context, flags)
+#endif
+
 /* Connections that settings keep for certain roles, and whether so many are free. */
 #if PG_VERSION_NUM >= 160000
 #define ha_reserved_connections() (SuperuserReservedConnections + ReservedConnections)
