@@ -25,7 +25,7 @@ sub install
 		sed -i "s|/usr/share/redmine|$0/redmine|" "$0/redmine/Gemfile"
 		echo 'gem "webrick"' >"$0/redmine/Gemfile.local"
 		mkdir -p "$1/config" "$1/files" "$1/log" "$1/tmp"
-		HOME=$0 npm install --silent --ignore-scripts --prefix "$0" pg-boss@10
+		HOME=$0 npm install --silent --ignore-scripts --prefix "$0" pg-boss@12
 		END
 	HaBackup::write_file($_, "production:\n  adapter: postgresql\n")
 	  for "$instance/config/database.yml", "$place/redmine/config/database.yml";

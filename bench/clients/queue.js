@@ -1,7 +1,7 @@
 // A producer and workers of pg-boss for bench/incidents: queue.js POLICY JOBS_A_SECOND WORKERS
 'use strict';
 
-const PgBoss = require('pg-boss');
+const { PgBoss } = require('pg-boss');
 const { setTimeout: sleep } = require('timers/promises');
 
 async function main(policy, jobsPerSecond, workers) {
@@ -24,7 +24,7 @@ async function main(policy, jobsPerSecond, workers) {
 		await boss.work(policy, { batchSize, pollingIntervalSeconds: 0.5 }, () => sleep(batchSize > 1 ? 0 : 900));
 	}
 	for (;;) {
-		await boss.insert(Array.from({ length: jobsPerSecond }, (_, order) => ({ name: policy, data: { order } })));
+		await boss.insert(policy, Array.from({ length: jobsPerSecond }, (_, order) => ({ data: { order } })));
 		await sleep(1000);
 	}
 }

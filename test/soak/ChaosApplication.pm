@@ -153,7 +153,7 @@ sub judge_restore
 	my $ask = sub { return split /\n/, $cluster->run_ok(qw(psql -XAt -p), $port, '-h', $cluster->dir, '-d', $_[0], '-c',
 		$_[1]) };
 	my %there = map { $_ => 1 } $ask->(postgres => "SELECT client || ' ' || seq FROM haops_bench"),
-	  $ask->(shop => 'SELECT id FROM pgboss.job UNION ALL SELECT id FROM pgboss.archive');
+	  $ask->(shop => 'SELECT id FROM pgboss.job');
 	my ($runs) = $ask->(postgres => 'SELECT count(*) FROM cron_runs');
 	$cluster->run_ok(qw(pg_ctl stop -D), $data);
 	my @missing = grep { !$there{$_} } @rows, @jobs;

@@ -2,7 +2,7 @@
 // acknowledged. A worker completes them.
 'use strict';
 
-const PgBoss = require('pg-boss');
+const { PgBoss } = require('pg-boss');
 const { setTimeout: sleep } = require('timers/promises');
 
 async function main(connectionString) {
