@@ -137,7 +137,7 @@ MUTANT_UNIT = $(addprefix build/mutant/unit/test_,leader refusal lease scenarios
 $(MUTANT_UNIT): build/mutant/unit/%: build/asan/unit/consensus/%.o test/sim/unit/alive.c \
 	$(UNIT_SUPPORT_OBJS) build/mutant/libhaops.a
 	@mkdir -p $(@D)
-	$(ASAN_LINK) $(TEST_FLAGS) $(VARIANT_mutant) -lcmocka
+	$(ASAN_LINK) $(TEST_FLAGS) $(SANITIZE) $(VARIANT_mutant) -lcmocka
 
 check-sim: sim-programs $(MUTANT_UNIT)
 	@test/sim/check-unit $(MUTANT_UNIT)
