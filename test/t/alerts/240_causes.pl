@@ -186,7 +186,8 @@ subtest 'a standby' => sub {
 	like(card(qr/is .* behind/),
 		qr/waits for session @{[ $report->pid ]} of user postgres, application month-end.*FROM pay/s,
 		'the query that holds up replay');
-	cmp_ok($cluster->metric($standby, 'pg_replication_lag_seconds'), '>', 0, 'the metric has the lag');
+	ok($cluster->until_true(sub { $cluster->metric($standby, 'pg_replication_lag_seconds') > 0 }, 'the lag is sampled'),
+		'the metric has the lag');
 	is($story->sql("SELECT count(*) FROM haops.alert_history WHERE rule = 'lock_wait'"), 0,
 		'and there is no second alert');
 	ok($story->until_sql("SELECT max(value[13]) > 5000 FROM haops_internal.history('load', '-infinity', 'infinity')
