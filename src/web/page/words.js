@@ -752,14 +752,14 @@ const kept = {
 	get: key => {
 		try {
 			return localStorage.getItem(key);
-		} catch (e) {
+		} catch {
 			return null;
 		}
 	},
 	set: (key, value) => {
 		try {
 			localStorage.setItem(key, value);
-		} catch (e) {
+		} catch {
 			/* private window */
 		}
 	},
