@@ -103,7 +103,7 @@ sub start_queues
 
 	$shop->stop_clients(splice @queues);
 	push @queues, Programs::start_queue($shop, $leader, 'standard', 10, 2);
-	$shop->until_true(sub { $shop->sql($leader, "SELECT 1 FROM pg_stat_activity WHERE application_name = 'pgboss'") },
+	$shop->until_true(sub { $shop->sql($leader, "SELECT 1 FROM pg_stat_activity WHERE application_name ~ '^pgboss'") },
 		'pg-boss is connected');
 	push @queues, Programs::start_queue($shop, $leader, 'singleton', 1, 2);
 	return;
