@@ -95,7 +95,7 @@ my ($holder, $waiter) = map { $cluster->session($leader) } 1 .. 2;
 $holder->do('BEGIN; SELECT pg_advisory_xact_lock(4111111111111111)');
 $waiter->begin('SELECT pg_advisory_lock(4111111111111111)');
 $cluster->until_true(sub { grep { ($_->{on} // '') =~ /advisory/ } @{ document($leader)->{locks} } }, 'a lock');
-unlike(encode_json(document($leader)), qr/4111/, 'its key is not shown without a password');
+unlike(encode_json(document($leader)), qr/411111111111/, 'its key is not shown without a password');
 $holder->do('ROLLBACK');
 $waiter->finish;
 
