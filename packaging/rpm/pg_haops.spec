@@ -11,7 +11,7 @@
 %global _build_id_links none
 
 Name:           %{sname}_%{pgmajorversion}
-Version:        1.3
+Version:        1.4
 Release:        1%{?dist}
 Summary:        Automatic failover, DBA views, alerts and backups for PostgreSQL
 License:        PostgreSQL
