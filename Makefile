@@ -6,8 +6,8 @@
 #     pg_haops           the program: src/cli, linked with libhaops.a
 #     pg_haops--*.sql    the install and update scripts, from their parts
 #
-# `make help` lists the targets. PG_CONFIG chooses the PostgreSQL to build against, WERROR= turns errors back
-# into warnings, and COPT adds compiler flags, as in PostgreSQL's own build.
+# `make help` lists the targets. PG_CONFIG chooses the PostgreSQL to build against, CC the GCC, WERROR= turns errors
+# back into warnings, and COPT adds compiler flags, as in PostgreSQL's own build.
 
 # The folders of src. Each may use those before it (docs/internals/architecture.md).
 DOMAINS = common consensus peer pgtools status member manager runtime fence replication settings activity jobs web \
@@ -56,20 +56,25 @@ RELEASED = src/upgrade/released
 LAST_VERSION := $(shell awk '/^[0-9]/ { version = $$1 } END { print version }' $(RELEASED)/list)
 VERSION_FLAG = -DHA_VERSION='"$(HA_VERSION)"'
 
+# PGXS overwrites a CC of the environment, which is also how `make demo CC=...` reaches its inner make.
+ifneq ($(origin CC),default)
+ASKED_CC := $(CC)
+endif
+
 WERROR ?= -Werror
 SERVER_LIBS = -lpq -lssl -lcrypto -lrt
 HAOPS_LIBS = -lmicrohttpd -lz -lcrypt -lcurl -ljansson -lm -pthread $(SERVER_LIBS)
 
 # Pure code has nothing but standard C. Frontend code sees Linux and libpq, but not the server.
 WARNINGS = -Wall -Wextra -Wmissing-prototypes -Wstrict-prototypes -Wpointer-arith -Wvla $(WERROR)
-COMMON_FLAGS = -std=$(C_STANDARD) -Isrc -g -fPIC -fvisibility=hidden -fno-omit-frame-pointer $(WARNINGS)
+COMMON_FLAGS = -std=c23 -Isrc --embed-dir=. -g -fPIC -fvisibility=hidden -fno-omit-frame-pointer $(WARNINGS)
 WORLD_FLAGS = -D_GNU_SOURCE $(VERSION_FLAG) -I$(PG_CLIENT_INCLUDE)
 is_pure = $(filter %/pure,$(@D))
 KIND_FLAGS = $(if $(is_pure),,$(WORLD_FLAGS)) -Wno-missing-field-initializers
 
 # What tells the builds of the same sources apart: VARIANT_x, and the compiler CC_x where it is another one.
 VARIANT_lib = -O2 -fno-plt -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 $(COPT)
-CC_lib = $(CC)
+CC_lib = $(CHECKED_CC)
 LIBHAOPS = build/libhaops.a
 PAGE = src/web/page
 
@@ -105,7 +110,7 @@ SHLIB_LINK = -Wl,-Bsymbolic $(LIBHAOPS) $(SERVER_LIBS)
 # The server's headers are system headers here, so that -Wextra speaks of our code only. Server code is
 # not compiled with hidden visibility: in PostgreSQL 15 PGDLLEXPORT is empty, and even the magic block would
 # be gone. There is no bitcode: nothing in this library is worth inlining into a query.
-PG_CPPFLAGS = -Isrc $(VERSION_FLAG) -isystem $(PG_SERVER_INCLUDE) -isystem $(PG_CLIENT_INCLUDE)
+PG_CPPFLAGS = -Isrc --embed-dir=. $(VERSION_FLAG) -isystem $(PG_SERVER_INCLUDE) -isystem $(PG_CLIENT_INCLUDE)
 PG_CFLAGS = -Wextra -Wno-unused-parameter -Wno-missing-field-initializers $(WERROR) \
 	-fno-plt -fno-semantic-interposition
 override with_llvm := no
@@ -124,23 +129,36 @@ clean:
 	rm -rf $(EXTRA_CLEAN) $(DATA_built) pg_haops.so
 endif
 
-# The code is compiled as C23. A database server often has only its distribution's older compiler, which gets C11.
-# This stands after PGXS, because that sets CC.
-C_STANDARD := $(shell $(CC) -std=c23 -E -x c /dev/null >/dev/null 2>&1 && echo c23 || echo c11)
+# PGXS has set CC to the compiler that built PostgreSQL, which may be too old, or missing on this machine. Unless the
+# user has named one, the first that is new enough is taken.
+GCC_MIN = 16
+if_new_gcc = $(shell exec 2>/dev/null; [ "$$(echo __GNUC__ | $(1) -E -P -x c -)" -ge $(GCC_MIN) ] && echo '$(1)')
+first_new_gcc = $(or $(call if_new_gcc,$(CC)),$(call if_new_gcc,gcc),$(call if_new_gcc,gcc-$(GCC_MIN)))
+NEW_GCC := $(if $(ASKED_CC),$(call if_new_gcc,$(ASKED_CC)),$(first_new_gcc))
+CC := $(or $(ASKED_CC),$(NEW_GCC),$(CC))
+
+# Only a recipe that compiles expands this, so every other target works without the compiler, as does
+# `sudo make install` after the build.
+CHECKED_CC = $(or $(NEW_GCC),$(error pg_haops needs GCC $(GCC_MIN) or newer, but "$(CC)" is \
+	$(or $(shell $(CC) --version 2>/dev/null | head -n 1),not installed). \
+	Put a new gcc first on the PATH, or say CC=/path/to/gcc))
+
+# A PostgreSQL that clang has built passes on a flag that GCC refuses.
+override CFLAGS := $(filter-out -Werror=unguarded-availability-new,$(CFLAGS))
 
 # All server code includes compat.h first, and most files take longer to parse that than to compile, so it is
 # precompiled. A compiler that cannot use the .gch file reads the one-line header beside it.
-SERVER_FLAGS = $(CFLAGS) $(CFLAGS_SL) $(CFLAGS_SL_MODULE) $(CPPFLAGS)
+SERVER_FLAGS = $(CFLAGS) $(CFLAGS_SL) $(CFLAGS_SL_MODULE) $(CPPFLAGS) -std=gnu23
 COMPAT = src/runtime/server/compat.h
 PRECOMPILED = build/precompiled.h
 
 $(PRECOMPILED).gch: $(COMPAT) build/server/version
 	echo '#include "$(COMPAT:src/%=%)"' >$(PRECOMPILED)
-	$(CC) $(SERVER_FLAGS) -x c-header $(PRECOMPILED) -o $@
+	$(CHECKED_CC) $(SERVER_FLAGS) -x c-header $(PRECOMPILED) -o $@
 
 build/server/%.o: src/%.c $(COMPAT) build/server/version | $(PRECOMPILED).gch
 	@mkdir -p $(@D)
-	$(CC) $(SERVER_FLAGS) -include $(PRECOMPILED) -MMD -MP -c $< -o $@
+	$(CHECKED_CC) $(SERVER_FLAGS) -include $(PRECOMPILED) -MMD -MP -c $< -o $@
 
 # Changes when another PostgreSQL is built against, and has the server code compiled anew. Two builds of one release
 # can differ in their structs, as with and without OpenSSL.
@@ -162,9 +180,6 @@ build/released_rules.sql: $(RELEASED)/rules
 pg_haops--$(HA_VERSION).sql: $(SQL_INPUTS)
 	$(EXPAND_SQL) $(call sql_parts,$(API_SQL)) >$@
 
-# The library contains the install script.
-build/server/runtime/server/embedded/script.o: pg_haops--$(HA_VERSION).sql
-
 pg_haops--$(LAST_VERSION)--$(HA_VERSION).sql: $(SQL_INPUTS) $(call sql_parts,$(UPDATE_BEFORE) $(UPDATE_AFTER)) \
 	src/upgrade/server/update.sed
 	$(EXPAND_SQL) $(call sql_parts,$(firstword $(API_SQL)) $(UPDATE_BEFORE)) >$@
@@ -176,22 +191,28 @@ pg_haops--$(LAST_VERSION)--$(HA_VERSION).sql: $(SQL_INPUTS) $(call sql_parts,$(U
 # The library and the program
 # --------------------------------------------------------------------------------------------------
 
-# SQL programs that the commands run or print are built into the program (src/common/embed.h).
+# What is generated for #embed: the install script under a fixed name, and the SQL programs that the commands run or
+# print, without their comments. These must exist before the first compilation; after it, the .d files name their users.
 SCRIPTS = $(wildcard src/*/scripts/*.sql)
-build/embedded/%.sql: src/%.sql pg_haops.control
+EMBEDDED_SCRIPTS = $(SCRIPTS:src/%=build/embedded/%)
+EMBEDDED = build/embedded/install.sql $(EMBEDDED_SCRIPTS)
+
+$(EMBEDDED_SCRIPTS): build/embedded/%.sql: src/%.sql pg_haops.control
 	@mkdir -p $(@D)
 	sed -E '/^(--|$$)/d; s/@VERSION@/$(HA_VERSION)/' $< >$@
-SCRIPT_USERS := $(patsubst src/%.c,%,$(shell grep -rl --include=*.c ^HA_EMBED_SQL src))
+
+build/embedded/install.sql: pg_haops--$(HA_VERSION).sql
+	@mkdir -p $(@D)
+	cp $< $@
+
+.PHONY: embedded
+embedded: $(EMBEDDED)
+$(SERVER_UNITS:%=build/server/%.o): | build/embedded/install.sql
 
 define variant_rule
-build/$(1)/%.o: src/%.c pg_haops.control
+build/$(1)/%.o: src/%.c pg_haops.control | $(EMBEDDED_SCRIPTS)
 	@mkdir -p $$(@D)
 	$$(CC_$(1)) $$(COMMON_FLAGS) $$(KIND_FLAGS) $$(VARIANT_$(1)) -MMD -MP -c $$< -o $$@
-
-# The files of the page, and two drop-ins for systemd, are built into the program.
-build/$(1)/web/page.o: $$(wildcard $$(PAGE)/*)
-build/$(1)/manager/unit_text.o: packaging/systemd/pg_haops.conf packaging/systemd/pg_haops-pgdg.conf
-$(SCRIPT_USERS:%=build/$(1)/%.o): $(SCRIPTS:src/%=build/embedded/%)
 endef
 $(eval $(call variant_rule,lib))
 

@@ -23,12 +23,11 @@ PGTAP_TESTS = $(wildcard test/tap/*.sql)
 # The builds of the library for tests
 # --------------------------------------------------------------------------------------------------
 
-CLANG_FUZZ ?= clang
+CLANG_FUZZ ?= clang-22
 
 # In `make test` the fuzz targets share the unit tests' build; longer fuzzing has its own, which traces comparisons.
 # With sanitizers only pure code is optimized: for the rest that takes longer than its tests run.
-# These builds are C11, so that every run of the tests shows that older compilers can still build the code.
-SANITIZE = -std=c11 -gline-tables-only -fsanitize=address,undefined -fno-sanitize-recover=all
+SANITIZE = -gline-tables-only -fsanitize=address,undefined -fno-sanitize-recover=all
 VARIANT_asan = $(if $(is_pure),-O1) $(SANITIZE) \
 	-fsanitize-coverage=inline-8bit-counters,pc-table
 VARIANT_fuzz = -O1 $(SANITIZE) -fsanitize=fuzzer-no-link
@@ -56,7 +55,7 @@ build/mutant/%.inc: test/sim/%.txt
 
 $(MUTATED:%.c=build/mutant/%.o): build/mutant/%.o: build/mutant/src/%.c
 	@mkdir -p $(@D)
-	$(CC) $(COMMON_FLAGS) $(VARIANT_mutant) -I. -include test/sim/mutant.h -MMD -MP -c $< -o $@
+	$(CHECKED_CC) $(COMMON_FLAGS) $(VARIANT_mutant) -I. -include test/sim/mutant.h -MMD -MP -c $< -o $@
 
 $(MUTATED:%.c=build/mutant/%.o) $(SIM_SOURCES:test/sim/%.c=build/mutant/sim/%.o): \
 	$(MUTANTS:test/sim/%.txt=build/mutant/%.inc)
@@ -111,7 +110,7 @@ soak-programs: $(SOAK_PROGRAMS)
 # Without sanitizers, for valgrind.
 build/soak/notifications: test/soak/notifications.c $(LIBHAOPS)
 	@mkdir -p $(@D)
-	$(CC) $(TEST_FLAGS) -g -o $@ $^ -Wl,--as-needed $(HAOPS_LIBS)
+	$(CHECKED_CC) $(TEST_FLAGS) -g -o $@ $^ -Wl,--as-needed $(HAOPS_LIBS)
 
 # The simulator twice: over the very objects that the server links, and over those with the seeded bugs in
 # them. Only the world around these objects is compiled for speed.
@@ -119,17 +118,17 @@ SIM_FLAGS = -O3 -flto=auto -fno-stack-protector -fomit-frame-pointer
 
 build/lib/sim/%.o: test/sim/%.c
 	@mkdir -p $(@D)
-	$(CC) $(TEST_FLAGS) $(VARIANT_lib) $(SIM_FLAGS) -MMD -MP -c $< -o $@
+	$(CHECKED_CC) $(TEST_FLAGS) $(VARIANT_lib) $(SIM_FLAGS) -MMD -MP -c $< -o $@
 
 build/mutant/sim/%.o: test/sim/%.c
 	@mkdir -p $(@D)
-	$(CC) $(TEST_FLAGS) $(VARIANT_mutant) $(SIM_FLAGS) -MMD -MP -c $< -o $@
+	$(CHECKED_CC) $(TEST_FLAGS) $(VARIANT_mutant) $(SIM_FLAGS) -MMD -MP -c $< -o $@
 
 build/lib/sim/sim: $(SIM_SOURCES:test/sim/%.c=build/lib/sim/%.o) $(LIBHAOPS)
-	$(CC) $(SIM_FLAGS) -o $@ $^ -Wl,--as-needed $(HAOPS_LIBS) -lm
+	$(CHECKED_CC) $(SIM_FLAGS) -o $@ $^ -Wl,--as-needed $(HAOPS_LIBS) -lm
 
 build/mutant/sim/sim: $(SIM_SOURCES:test/sim/%.c=build/mutant/sim/%.o) build/mutant/libhaops.a
-	$(CC) $(SIM_FLAGS) -o $@ $^ -Wl,--as-needed $(HAOPS_LIBS) -lm
+	$(CHECKED_CC) $(SIM_FLAGS) -o $@ $^ -Wl,--as-needed $(HAOPS_LIBS) -lm
 
 sim-programs: build/lib/sim/sim build/mutant/sim/sim
 # Unit tests of the core over the objects with the seeded bugs.
@@ -212,7 +211,7 @@ test-long:
 	@test/run --long
 
 format:
-	clang-format -i $$(find src test/unit test/sim test/fuzz test/soak -name '*.[ch]')
+	@test/lint/run --format
 
 # What tidy holds against the files that it finds.
 list-domains:

@@ -19,7 +19,8 @@ typedef struct Archiver
 	char library[HA_PGDATA_VALUE_SIZE];
 } Archiver;
 
-static void __attribute__((format(printf, 2, 3))) say(HaTeller teller, const char *format, ...)
+static void __attribute__((format(printf, 2, 3)))
+say(HaTeller teller, const char *format, ...)
 {
 	char text[2 * PATH_MAX];
 	va_list args;

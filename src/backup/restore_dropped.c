@@ -13,7 +13,6 @@
 
 #include "backup/restore.h"
 #include "backup/table_loader.h"
-#include "common/embed.h"
 #include "common/files.h"
 
 #define PATTERNS_MAX 1000
@@ -29,12 +28,24 @@ typedef struct Export
 	const char *attachment; /* These words are in the statement that attaches the table to its parent. */
 } Export;
 
-HA_EMBED_SQL(backup, dropped_variables);
-HA_EMBED_SQL(backup, dropped_patterns);
-HA_EMBED_SQL(backup, dropped_dependents);
-HA_EMBED_SQL(backup, dropped_relations);
-HA_EMBED_SQL(backup, dropped_additions);
-HA_EMBED_SQL(backup, dropped_rows);
+static const char dropped_variables_sql[] = {
+#embed "build/embedded/backup/scripts/dropped_variables.sql"
+	, '\0'};
+static const char dropped_patterns_sql[] = {
+#embed "build/embedded/backup/scripts/dropped_patterns.sql"
+	, '\0'};
+static const char dropped_dependents_sql[] = {
+#embed "build/embedded/backup/scripts/dropped_dependents.sql"
+	, '\0'};
+static const char dropped_relations_sql[] = {
+#embed "build/embedded/backup/scripts/dropped_relations.sql"
+	, '\0'};
+static const char dropped_additions_sql[] = {
+#embed "build/embedded/backup/scripts/dropped_additions.sql"
+	, '\0'};
+static const char dropped_rows_sql[] = {
+#embed "build/embedded/backup/scripts/dropped_rows.sql"
+	, '\0'};
 
 /* Runs a script. Its output goes to *answer, which is to be freed, or to standard output if that is NULL. */
 static bool

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "backup/restore.h"
-#include "common/embed.h"
 #include "pgtools/login.h"
 #include "backup/drop_search.h"
 
@@ -23,9 +22,15 @@ static const char find_by_name[] =
 static const char similar[] = "SELECT format('%s.%I', relnamespace::regnamespace, relname) FROM pg_class"
 							  " WHERE relkind IN ('r', 'p') AND strpos(lower(:'table'), lower(relname)) > 0";
 
-HA_EMBED_SQL(backup, table_cascade);
-HA_EMBED_SQL(backup, table_find);
-HA_EMBED_SQL(backup, table_print);
+static const char table_cascade_sql[] = {
+#embed "build/embedded/backup/scripts/table_cascade.sql"
+	, '\0'};
+static const char table_find_sql[] = {
+#embed "build/embedded/backup/scripts/table_find.sql"
+	, '\0'};
+static const char table_print_sql[] = {
+#embed "build/embedded/backup/scripts/table_print.sql"
+	, '\0'};
 
 static void
 find_similar(HaRestore *restore, const char *table, const char *all, HaPath *list)

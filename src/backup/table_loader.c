@@ -2,11 +2,14 @@
  * table_loader.c: see table_loader.h.
  */
 #include "backup/table_loader.h"
-#include "common/embed.h"
 #include "rows/export.h"
 
-HA_EMBED_SQL(backup, loader_head);
-HA_EMBED_SQL(backup, loader_tail);
+static const char loader_head_sql[] = {
+#embed "build/embedded/backup/scripts/loader_head.sql"
+	, '\0'};
+static const char loader_tail_sql[] = {
+#embed "build/embedded/backup/scripts/loader_tail.sql"
+	, '\0'};
 
 void
 ha_table_loader_print_head(FILE *out, const char *database, const char *encoding)

@@ -20,9 +20,7 @@
 		 "where postgresql.conf is, when not in the data\n" \
 		 "directory"}, \
 		{"programs", HA_OPTION_TEXT, &(reach).places.programs, "DIR", "directory of PostgreSQL's programs"}, \
-	{ \
-		"timeout", HA_OPTION_NUMBER, &(reach).timeout_s, "SECONDS", "maximum time to wait (10)", 1, 3600 \
-	}
+		{"timeout", HA_OPTION_NUMBER, &(reach).timeout_s, "SECONDS", "maximum time to wait (10)", 1, 3600}
 
 /* Completes `places` by what this machine has (manager/machine.h). False with an exit code, after telling why. */
 extern bool ha_reach_locate(HaLocalPlaces *places, const HaCommand *command, HaExit *code);
@@ -41,10 +39,6 @@ extern bool ha_reach_address(const HaCommand *command, const char *option, const
 	{option, HA_OPTION_TEXT, &(options).value[HA_ETCD_##code], argument, help, 0, 0},
 
 /* The last rows of a table of options, with its end. */
-#define HA_ETCD_OPTIONS_AND_END(options) \
-	HA_ETCD_OPTION_LIST(HA_ETCD_OPTION_ROW, options) \
-	{ \
-		0 \
-	}
+#define HA_ETCD_OPTIONS_AND_END(options) HA_ETCD_OPTION_LIST(HA_ETCD_OPTION_ROW, options){0}
 
 #endif

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "common/embed.h"
 #include "manager/unit.h"
 #include "manager/unit_files.h"
 #include "common/files.h"
@@ -21,8 +20,12 @@
 #define DEBIAN_DROP_IN "postgresql@.service.d/" HA_UNIT_DROP_IN
 
 /* The packages install these two files, and the program writes the same text where there is no package. */
-HA_EMBED(ha_unit_debian_text, "packaging/systemd/pg_haops.conf");
-HA_EMBED(ha_unit_pgdg_text, "packaging/systemd/pg_haops-pgdg.conf");
+static const char debian_text[] = {
+#embed "packaging/systemd/pg_haops.conf"
+	, '\0'};
+static const char pgdg_text[] = {
+#embed "packaging/systemd/pg_haops-pgdg.conf"
+	, '\0'};
 
 static const char ordering[] = "After=network-online.target\nWants=network-online.target\nStartLimitIntervalSec=0\n";
 static const char restarting[] = "Restart=on-failure\nRestartSec=100ms\nLimitCORE=0\n";
@@ -197,7 +200,7 @@ describe_drop_in(HaUnit *unit, HaFault *fault)
 	if (!begin(unit, file, fault))
 		return false;
 	if (is_debians || (fnmatch("postgresql-[0-9][0-9].service", unit->name, 0) == 0 && is_packaged(unit->name)))
-		ha_unit_add(unit, "%s", strstr(is_debians ? ha_unit_debian_text : ha_unit_pgdg_text, "[Unit]"));
+		ha_unit_add(unit, "%s", strstr(is_debians ? debian_text : pgdg_text, "[Unit]"));
 	else
 	{
 		ha_unit_add(unit, "[Unit]\n%s\n[Service]\n%s", ordering, restarting);

@@ -6,15 +6,24 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "common/embed.h"
 #include "common/pure/text.h"
 #include "rows/export.h"
 
-HA_EMBED_SQL(rows, rows_head);
-HA_EMBED_SQL(rows, rows_owner);
-HA_EMBED_SQL(rows, rows_plan);
-HA_EMBED_SQL(rows, rows_apply);
-HA_EMBED_SQL(rows, rows_tail);
+static const char rows_head_sql[] = {
+#embed "build/embedded/rows/scripts/rows_head.sql"
+	, '\0'};
+static const char rows_owner_sql[] = {
+#embed "build/embedded/rows/scripts/rows_owner.sql"
+	, '\0'};
+static const char rows_plan_sql[] = {
+#embed "build/embedded/rows/scripts/rows_plan.sql"
+	, '\0'};
+static const char rows_apply_sql[] = {
+#embed "build/embedded/rows/scripts/rows_apply.sql"
+	, '\0'};
+static const char rows_tail_sql[] = {
+#embed "build/embedded/rows/scripts/rows_tail.sql"
+	, '\0'};
 
 /* The name of the database is percent-encoded, so that psql sees no quote, backslash or line end in it. */
 void

@@ -1,52 +1,9 @@
 /*
- * page.c: what the page shows of the cluster now, and its files; see page.h.
+ * page.c: what the page shows of the cluster now; see page.h.
  */
 #include <string.h>
 
-#include "common/embed.h"
 #include "web/page_parts.h"
-
-/* ---- Files ---- */
-
-/* symbol, path, file, type */
-#define FILES(X) \
-	X(html, "/", "src/web/page/index.html", "text/html") \
-	X(style, "/style.css", "src/web/page/style.css", "text/css") \
-	X(words, "/words.js", "src/web/page/words.js", "text/javascript") \
-	X(rule_titles, "/rule_titles.js", "src/web/page/rule_titles.js", "text/javascript") \
-	X(draw, "/draw.js", "src/web/page/draw.js", "text/javascript") \
-	X(parts, "/parts.js", "src/web/page/parts.js", "text/javascript") \
-	X(uplot, "/vendor/uPlot.iife.min.js", "src/web/page/vendor/uPlot.iife.min.js", "text/javascript") \
-	X(uplot_style, "/vendor/uPlot.min.css", "src/web/page/vendor/uPlot.min.css", "text/css") \
-	X(chart, "/chart.js", "src/web/page/chart.js", "text/javascript") \
-	X(period, "/period.js", "src/web/page/period.js", "text/javascript") \
-	X(activity, "/activity.js", "src/web/page/activity.js", "text/javascript") \
-	X(rankings, "/rankings.js", "src/web/page/rankings.js", "text/javascript") \
-	X(statement, "/statement.js", "src/web/page/statement.js", "text/javascript") \
-	X(upkeep, "/upkeep.js", "src/web/page/upkeep.js", "text/javascript") \
-	X(views, "/views.js", "src/web/page/views.js", "text/javascript") \
-	X(sessions, "/sessions.js", "src/web/page/sessions.js", "text/javascript") \
-	X(tables, "/tables.js", "src/web/page/tables.js", "text/javascript") \
-	X(activity_style, "/activity.css", "src/web/page/activity.css", "text/css") \
-	X(page, "/page.js", "src/web/page/page.js", "text/javascript")
-
-#define FILE_BYTES(symbol, path, file, type) HA_EMBED(ha_page_##symbol, file);
-FILES(FILE_BYTES)
-
-const char *
-ha_page_file(const char *path, const char **type)
-{
-#define FILE_FOUND(symbol, its_path, file, its_type) \
-	if (strcmp(path, its_path) == 0) \
-	{ \
-		*type = its_type "; charset=utf-8"; \
-		return ha_page_##symbol; \
-	}
-	FILES(FILE_FOUND)
-	return NULL;
-}
-
-/* ---- The cluster ---- */
 
 static json_t *
 names(const HaPage *page, HaSet set)

@@ -24,8 +24,8 @@ find_slot(const HaLineage *lineage, uint32 *slots, uint32 size, const HaWalRelat
 	{
 		const HaChange *maker = ha_lineage_change(lineage, slots[at % size]);
 
-		if (maker->new.block == tid.block &&
-			maker->new.offset == tid.offset &&memcmp(&maker->relation, relation, sizeof(*relation)) == 0)
+		if (maker->new.block == tid.block && maker->new.offset == tid.offset &&
+			memcmp(&maker->relation, relation, sizeof(*relation)) == 0)
 			break;
 	}
 	return &slots[at % size];

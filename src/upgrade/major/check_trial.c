@@ -10,7 +10,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/embed.h"
 #include "upgrade/major/check_parts.h"
 #include "common/files.h"
 #include "common/pure/text.h"
@@ -21,8 +20,12 @@
 #define PROBLEM_FILE "haops_problem"
 #define PROBLEM_BYTES_MAX 65536
 
-HA_EMBED_SQL(upgrade, trial_needs);
-HA_EMBED_SQL(upgrade, trial);
+static const char trial_needs_sql[] = {
+#embed "build/embedded/upgrade/scripts/trial_needs.sql"
+	, '\0'};
+static const char trial_sql[] = {
+#embed "build/embedded/upgrade/scripts/trial.sql"
+	, '\0'};
 
 /* ---- What the databases need ---- */
 

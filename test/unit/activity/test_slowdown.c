@@ -90,11 +90,11 @@ write_minute(HaActivityKind kind, int ago, const Load *loads, size_t count)
 		is_recorded |= ago <= load->from && ago > load->to;
 	}
 	if (kind == HA_ACTIVITY_LOAD)
-		assert_true(ha_activity_table_add(
-			table,
-			&(HaActivityRow){0,
-							 {"n1"},
-							 {60, [HA_LOAD_UNTIL_MS] = block.to_ms, [HA_LOAD_STATEMENTS_MS] = block.to_ms}}));
+		assert_true(ha_activity_table_add(table,
+										  &(HaActivityRow){0,
+														   {"n1"},
+														   {60, [HA_LOAD_UNTIL_MS] = block.to_ms,
+															[HA_LOAD_STATEMENTS_MS] = block.to_ms}}));
 	data = ha_activity_block_encode(table, &block);
 	assert_true(!is_recorded || ha_activity_receive(directory.text, "n1", data, block.size));
 	free(data);

@@ -13,7 +13,7 @@
 #include "replication/server/lagring.h"
 #include "runtime/server/monitor_transaction.h"
 
-#define WAIT_CLASS(event) ((event) &0xFF000000)
+#define WAIT_CLASS(event) ((event) & 0xFF000000)
 #define LATEST_MS 1500 /* a sample is taken each second */
 
 static HaActivityRow latest;

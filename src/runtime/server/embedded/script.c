@@ -3,7 +3,6 @@
  *
  * The script is searched as text: a definition begins a line with CREATE, and its COMMENT follows it.
  */
-#include "common/embed.h"
 #include "runtime/server/compat.h"
 
 #include "runtime/server/embedded/script.h"
@@ -25,14 +24,16 @@
 #define DEFAULT_ROWS 1000 /* as in CREATE FUNCTION */
 #define GRANT "\nGRANT EXECUTE ON FUNCTION"
 
-HA_EMBED(ha_install_script, "pg_haops--" HA_VERSION ".sql");
+static const char install_script[] = {
+#embed "build/embedded/install.sql"
+	, '\0'};
 
 static List *functions;
 
 bool
 ha_script_has_query(const char *query)
 {
-	return strstr(ha_install_script, psprintf("\t$$%s$$,", query)) != NULL;
+	return strstr(install_script, psprintf("\t$$%s$$,", query)) != NULL;
 }
 
 bool
@@ -66,7 +67,7 @@ read_statement(const char *at, const char *before, Node **statement)
 const char *
 ha_script_view(const char *schema, const char *name)
 {
-	const char *at = strstr(ha_install_script, psprintf("\nCREATE VIEW %s.%s ", schema, name));
+	const char *at = strstr(install_script, psprintf("\nCREATE VIEW %s.%s ", schema, name));
 	Node *statement = NULL;
 	const char *text = at != NULL ? read_statement(at, ";\nCOMMENT ON ", &statement) : NULL;
 
@@ -191,7 +192,7 @@ read_functions(const char *schema, const char *name)
 	const char *head = psprintf("\nCREATE FUNCTION %s.%s(", schema, name);
 	List *found = NIL;
 
-	for (const char *at = ha_install_script; (at = strstr(at + 1, head)) != NULL;)
+	for (const char *at = install_script; (at = strstr(at + 1, head)) != NULL;)
 	{
 		HaScriptFunction *function = palloc(sizeof(HaScriptFunction));
 		Node *statement;
@@ -290,7 +291,7 @@ is_granted(const HaScriptFunction *function)
 	if (superuser() ||
 		(strcmp(function->schema, "haops_internal") == 0 && GetUserId() == get_role_oid("haops_worker", true)))
 		return true;
-	for (const char *at = ha_install_script; (at = strstr(at + 1, GRANT)) != NULL;)
+	for (const char *at = install_script; (at = strstr(at + 1, GRANT)) != NULL;)
 	{
 		Node *grant;
 
