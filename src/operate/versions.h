@@ -30,10 +30,10 @@ typedef enum HaExtensionAction
 /* `version` is the extension's before the action, empty if there was none; NULL with `fault` if the action failed. */
 typedef void (*HaDatabaseVisitor)(void *self, const HaDatabase *database, const char *version, const HaFault *fault);
 
-/*
- * Goes through the databases of a leader that runs 1.1 or later, or of a standalone server, for which `leader` is
- * ignored. False if they cannot be listed.
- */
+/* This function is false for a database that the action leaves out, and says why if the user may not expect that. */
+extern bool ha_versions_action_applies(HaExtensionAction action, const HaDatabase *database);
+
+/* This function has the leader carry out the action in each database. It fails if they cannot be listed. */
 extern bool ha_versions_visit_databases(HaReach *reach, const HaStatus *leader, HaExtensionAction action,
 										HaDatabaseVisitor visit, void *self, HaFault *fault);
 

@@ -11,7 +11,8 @@
 #include <string.h>
 
 #include "cli/commands.h"
-#include "cli/operate/switchover.h"
+#include "operate/schedule.h"
+#include "operate/switchover.h"
 #include "operate/switchover_check.h"
 #include "pgtools/member_query.h"
 #include "common/clock.h"
@@ -256,13 +257,22 @@ is_ready(HaStatus *leader, HaFault *fault)
 }
 
 static bool
+check_heir(HaReach *reach, const HaStatus *leader, HaFault *fault)
+{
+	return ha_switchover_check_target(reach, leader, ha_config_member(&leader->config, ha_readiness_successor(leader)),
+									  fault) &&
+		ha_switchover_check_archive(reach, leader, fault) &&
+		ha_switchover_check_replay(reach, leader, ha_readiness_successor(leader), false, fault);
+}
+
+static bool
 may_begin(HaFault *fault)
 {
 	const HaKey *key = &given.reach.contact.key;
 	const HaMember *leader;
 	char answer[16];
 
-	if (!is_ready(&drill.before, fault) || !ha_switchover_check_heir(&given.reach, &drill.before, fault) ||
+	if (!is_ready(&drill.before, fault) || !check_heir(&given.reach, &drill.before, fault) ||
 		!ha_switchover_check_majority(&given.reach, &drill.before, fault))
 		return false;
 	for (uint32_t i = 0; i < drill.before.config.member_count; i++)
@@ -360,7 +370,7 @@ give_back(HaFault *fault)
 	HaUs until_us = ha_clock_now().mono_us + given.wait_s * HA_SECOND_US;
 	HaFault why = {.text = ""};
 
-	if (!ha_switchover_to(&given.reach, name_of(drill.before.id), &why))
+	if (!ha_switchover(&given.reach, (HaSwitchover){.to = name_of(drill.before.id)}, &why))
 		return ha_fault(fault, why.hint, "could not switch back: %s", why.text);
 	while (!ha_contact_leader(&given.reach.contact, &now, NULL, given.reach.limit_us, fault) ||
 		   ha_verdict(&now, (HaVerdictFacts){0}).code != HA_VERDICT_WELL)
@@ -413,11 +423,11 @@ run(void)
 
 	given.reach.contact.writable = true;
 	if ((given.at != NULL &&
-		 !(ha_switchover_read_time(given.at, &at_us, &fault) && may_begin(&fault) &&
-		   ha_switchover_await_time(&given.reach, at_us, &fault))) ||
+		 !(ha_schedule_read(given.at, &at_us, &fault) && may_begin(&fault) &&
+		   ha_schedule_await(&given.reach, at_us, &fault))) ||
 		!may_begin(&fault))
 		return ha_command_fail(&command, &fault);
-	ha_switchover_await_voices(&given.reach, &drill.before.config);
+	ha_switchover_await_voters(&given.reach, &drill.before.config);
 	drill.name = ha_moment_id(ha_clock_wall_us());
 	begun = record("not_tried", "the drill has not finished", 0, &fault) && begin_clients(&fault) &&
 		break_leader(&fault);

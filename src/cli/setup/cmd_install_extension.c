@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cli/commands.h"
-#include "operate/versions.h"
+#include "upgrade/extensions.h"
 
 #define SERVER_SQL \
 	"SELECT concat(pg_is_in_recovery(), current_setting('is_superuser')::boolean," \
@@ -86,7 +86,7 @@ install(HaFault *fault)
 		return ha_fault(fault, "run this on the primary", "the server is a standby");
 	if (reach.is_standalone && facts[IS_SUPERUSER] != 't')
 		return ha_fault(fault, "set PGUSER to a superuser", "only a superuser can create the extension");
-	if (!ha_versions_visit_databases(&reach, &leader, HA_EXTENSION_INSTALL, report_database, &failures, fault))
+	if (!ha_extensions_install(&reach, &leader, report_database, &failures, fault))
 		return false;
 	if (facts[HAS_STATEMENTS] != 't')
 		ha_command_say(

@@ -42,10 +42,28 @@ $servers->start('n1');
 }
 my $shop = $servers->session('n1', dbname => '商店');
 $shop->do('CREATE SCHEMA haops_update');    # The update needs this name for itself.
-like($servers->command('n1', 'upgrade'), qr/^1 .*postgres: the extension was updated.*database 商店: .*not updated: 1/s,
-	'a database that fails does not stop the others');
-is(versions(), "$new $old -", 'and keeps its version');
+like($servers->command('n1', 'upgrade'), qr/^1 .*database 商店: .*haops_update.*no database was changed/s,
+	'every database is checked first');
+is(versions(), "$old $old -", 'so none is updated');
 $shop->do('DROP SCHEMA haops_update');
+
+# A sequence outlasts a rollback, so this trigger refuses the dry run, lets the check pass, and refuses the update.
+$shop->do(<<'SQL');
+CREATE SEQUENCE tries;
+CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
+	IF current_setting('test.tried', true) IS NULL AND nextval('public.tries') <> 2 THEN
+		RAISE 'not now' USING DETAIL = 'The shop is open.', HINT = 'Wait.';
+	END IF;
+	PERFORM set_config('test.tried', 'yes', false);
+END $$;
+CREATE EVENT TRIGGER refuse ON ddl_command_start WHEN TAG IN ('ALTER EXTENSION') EXECUTE FUNCTION refuse();
+SQL
+like($servers->command('n1', qw(upgrade --dry-run)), qr/^1 .*商店: not now: The shop is open\..*商店: hint: Wait\./s,
+	'a dry run fails with the whole error');
+like($servers->command('n1', 'upgrade'), qr/^1 .*postgres: the extension was updated.*database 商店: .*not updated: 1/s,
+	'a database that fails after the check does not stop the others');
+is(versions(), "$new $old -", 'and keeps its version');
+$shop->do('DROP EVENT TRIGGER refuse');
 
 $servers->sql('n1', 'ALTER SYSTEM SET shared_preload_libraries = pg_stat_statements');
 $servers->stop('n1');
