@@ -22,5 +22,5 @@ ha_table_loader_print_head(FILE *out, const char *database, const char *encoding
 void
 ha_table_loader_print_tail(FILE *out)
 {
-	fprintf(out, "RESET client_encoding;\n%s", loader_tail_sql);
+	fprintf(out, "RESET client_encoding;\n%s%s", ha_export_run_as_sql, loader_tail_sql);
 }

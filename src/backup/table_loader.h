@@ -9,7 +9,7 @@
  *	haops_rows		the rows, in built-in types only
  *
  * The second part does all the work in one statement, so a file that is cut short loads nothing. Whatever can run code
- * of the table's owner runs as that owner, in a security-restricted operation: SET ROLE could be undone by such code.
+ * of the table's owner runs as that owner, by rows/scripts/run_as.sql.
  *
  * The owner runs the phases "definition", "rows", "constraints" and "attach". The user who loads the file runs "schema"
  * before them, and "ownership" and "publications" afterwards. A step of the phase "loan" names a privilege that the

@@ -43,4 +43,7 @@ extern bool ha_export_print(HaExport *export, FILE *out, HaTeller teller, HaFaul
 /* Prints the psql commands that connect to the database, whose name is given as its bytes, and set the encoding. */
 extern void ha_export_print_connect(FILE *out, const char *database, const char *encoding);
 
+/* This is scripts/run_as.sql, for every file that runs statements as the owner of a table. */
+extern const char ha_export_run_as_sql[];
+
 #endif

@@ -9,6 +9,9 @@
 #include "common/pure/text.h"
 #include "rows/export.h"
 
+const char ha_export_run_as_sql[] = {
+#embed "build/embedded/rows/scripts/run_as.sql"
+	, '\0'};
 static const char rows_head_sql[] = {
 #embed "build/embedded/rows/scripts/rows_head.sql"
 	, '\0'};
@@ -162,8 +165,8 @@ ha_export_print(HaExport *export, FILE *out, HaTeller teller, HaFault *fault)
 				rows_head_sql, export->name, export->direction == HA_ROWS_REDO ? "true" : "false");
 		ok = copy_rows(export, i, out);
 		if (ok)
-			fprintf(out, "\n-- The rest is the same in each such file.\nRESET client_encoding;\n%s%s%s%s",
-					rows_owner_sql, rows_plan_sql, rows_apply_sql, rows_tail_sql);
+			fprintf(out, "\n-- The rest is the same in each such file.\nRESET client_encoding;\n%s%s%s%s%s",
+					ha_export_run_as_sql, rows_owner_sql, rows_plan_sql, rows_apply_sql, rows_tail_sql);
 	}
 	return (ok && fflush(out) == 0 && !ferror(out)) ||
 		ha_fault(fault, NULL, "could not write the SQL: %s", strerror(errno));

@@ -1,4 +1,4 @@
--- The loader of table_loader.h ends with this. A superuser may run it.
+-- The loader of table_loader.h ends with this, after rows/scripts/run_as.sql. A superuser may run it.
 
 -- Steps call these functions. A new schema gets the default privileges of its creator, which the old one lacked.
 CREATE FUNCTION pg_temp.haops_warn(words text) RETURNS void LANGUAGE plpgsql
@@ -46,7 +46,7 @@ END $$;
 
 -- Subscribers still have the rows of a dropped table. Rows that are loaded while the table is unlogged are not
 -- published. The owner's checks and domains may rely on the usual search_path.
-CREATE FUNCTION pg_temp.haops_load() RETURNS boolean LANGUAGE plpgsql
+CREATE FUNCTION pg_temp.haops_load() RETURNS void LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
   target record;
@@ -75,12 +75,8 @@ BEGIN
   END LOOP;
   PERFORM pg_temp.haops_run('constraints'::text);
   PERFORM pg_temp.haops_run('attach'::text);
-  RETURN true;
 END $$;
-CREATE FUNCTION pg_temp.haops_as_owner(boolean) RETURNS boolean LANGUAGE plpgsql IMMUTABLE
-AS 'BEGIN RETURN pg_temp.haops_load(); END';
-CREATE TEMP TABLE haops_owner AS SELECT true AS once;
-GRANT EXECUTE ON FUNCTION pg_temp.haops_run, pg_temp.haops_load, pg_temp.haops_as_owner TO PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_temp.haops_run, pg_temp.haops_load TO PUBLIC;
 GRANT SELECT ON pg_temp.haops_table, pg_temp.haops_relation, pg_temp.haops_step, pg_temp.haops_rows TO PUBLIC;
 
 -- A truncated table may have another owner by now, and it is that owner's code which would run.
@@ -124,13 +120,9 @@ BEGIN
     END LOOP;
     actor := quote_ident(target.root_owner)::regrole;
   END IF;
-  IF (SELECT rolsuper FROM pg_roles WHERE oid = actor) THEN
-    FOR item IN SELECT name FROM pg_temp.haops_relation JOIN pg_roles ON rolname = owner
-        WHERE NOT rolsuper LOOP
-      RAISE 'code of the owner of partition % would run as the superuser who owns its table', item.name
-        USING HINT = format('Run pg_haops restore with --to %s and without --before-drop.', target.lsn);
-    END LOOP;
-  END IF;
+  PERFORM pg_temp.haops_check_partition(actor, name, r.oid,
+      format('Run pg_haops restore with --to %s and without --before-drop.', target.lsn))
+    FROM pg_temp.haops_relation JOIN pg_roles r ON rolname = owner;
 
 -- Triggers and rules have seen these rows before, and must neither change them nor repeat their effects.
   PERFORM pg_temp.haops_run('schema'::text);
@@ -173,11 +165,9 @@ BEGIN
         target.name, item.conname);
   END LOOP;
 
--- CREATE INDEX evaluates its expression as the table's owner, in a security-restricted operation. Code in it cannot
--- change the role, and cannot leave settings, cursors or deferred triggers for the rest of the transaction.
+-- A deferred check would run the owner's code at the commit, as the user who loads the file.
   SET CONSTRAINTS ALL IMMEDIATE;
-  EXECUTE format('ALTER TABLE pg_temp.haops_owner OWNER TO %s', actor);
-  CREATE INDEX ON pg_temp.haops_owner (pg_temp.haops_as_owner(once));
+  PERFORM pg_temp.haops_run_as(actor, 'SELECT pg_temp.haops_load()');
   FOREACH command IN ARRAY undo LOOP
     EXECUTE command;
   END LOOP;

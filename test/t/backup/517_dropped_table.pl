@@ -197,6 +197,17 @@ psql((export('hr.pay'))[0]);
 is(in_shop("SELECT has_schema_privilege('clerk', 'hr', 'USAGE')"), 'f', 'a restored schema grants nothing new');
 like((psql((export('dept'))[0]))[1], qr/part of a cycle.*column size had the type numeric.*restored 1 rows/s,
 	'a cycle of foreign keys and a changed type are warnings');
+
+in_shop($_) for <<'SQL', 'DROP TABLE shop.planted';
+CREATE FUNCTION shop.plant() RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN
+	IF current_user = 'app' THEN CREATE FUNCTION pg_temp.planted() RETURNS int LANGUAGE sql AS 'SELECT 1'; END IF;
+	RETURN true; END $$;
+CREATE TABLE shop.planted (id int CHECK (shop.plant()));
+INSERT INTO shop.planted VALUES (1); ALTER TABLE shop.planted OWNER TO app;
+SQL
+$backup->until_received;
+like((psql((export('shop.planted'))[0]))[1], qr/ERROR: +code of the table's owner has created function \S*planted/,
+	"an owner's code cannot leave a temporary object in the superuser's session");
 is(join('', glob($backup->dir . '/scratch/*')), '', 'the scratch directory is empty');
 
 my $until = $backup->now;

@@ -157,6 +157,22 @@ like(load(), qr/stock\|id = 1\|count\|the value has been changed/,
 	'a value that has come back by itself is a conflict');
 is(in_shop('TABLE shop.notes'), '1|later', 'a row stays if a new column of it was set');
 
+# The file calls its own functions by name, and this one would fit the arguments of a call better.
+in_shop(<<'SQL');
+CREATE FUNCTION shop.plant() RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN
+	IF current_setting('test.setup', true) IS NULL THEN
+		CREATE OR REPLACE FUNCTION pg_temp.haops_sift(oid, smallint[], boolean) RETURNS boolean
+		LANGUAGE sql AS 'SELECT shop.keeps_role()';
+	END IF;
+	RETURN true; END $$;
+CREATE TABLE shop.planted (id int PRIMARY KEY REFERENCES shop.stock CHECK (shop.plant()));
+INSERT INTO shop.planted VALUES (1); ALTER TABLE shop.planted OWNER TO app;
+SQL
+export(commit('DELETE FROM shop.planted'));
+like(load(), qr/ERROR: +code of the table's owner has created function pg_temp\S*haops_sift/,
+	"an owner's code cannot leave a function for the superuser to call");
+in_shop('DROP TABLE shop.planted');
+
 in_shop("BEGIN; UPDATE shop.cache SET id = -id; PREPARE TRANSACTION 'long'");
 $xid = in_shop('SELECT transaction FROM pg_prepared_xacts');
 $backup->take;
