@@ -230,6 +230,20 @@ ha_reach_would_start(const HaReach *reach, const HaMember *member, HaFault *faul
 
 /* The leader stores the request first, and changes the voters when that is safe. */
 bool
+ha_reach_ask_member(const HaReach *reach, const HaMember *member, const HaRequest *request, HaAnswer *answer,
+					HaFault *fault)
+{
+	const HaPlace place = ha_operator_place(member);
+	HaOperator *op = ha_contact_open(&reach->contact, &place, HA_CONTACT_ONE_US, fault);
+	HaReply reply = {.answer = HA_ANSWER_NOT_READY};
+	bool ok = op != NULL && ha_operator_request(op, request, &reply, HA_CONTACT_ONE_US, fault);
+
+	ha_operator_close(op);
+	*answer = reply.answer;
+	return ok;
+}
+
+bool
 ha_reach_await_vote(HaReach *reach, HaId id, bool votes, HaStatus *status, HaFault *fault)
 {
 	HaUs until_us = ha_clock_now().mono_us + reach->limit_us;

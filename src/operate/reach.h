@@ -47,6 +47,10 @@ extern void ha_reach_close(HaReach *reach);
 /* The member of this name in the configuration, but not the arbiter; NULL with a fault. */
 extern const HaMember *ha_reach_named(const HaConfig *config, const char *name, HaFault *fault);
 
+/* This function puts one request to a member, which need not be the leader. A refusal is an answer, and no fault. */
+[[nodiscard]] extern bool ha_reach_ask_member(const HaReach *reach, const HaMember *member, const HaRequest *request,
+											  HaAnswer *answer, HaFault *fault);
+
 /* Until the member votes, or does not; `status` is the leader's then. */
 extern bool ha_reach_await_vote(HaReach *reach, HaId id, bool votes, HaStatus *status, HaFault *fault);
 

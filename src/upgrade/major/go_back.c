@@ -60,14 +60,10 @@ show_loss(const HaMajor *major, const HaMember *self, bool has_leader)
 static bool
 ask_own_member(HaReach *reach, const HaMember *self, const HaRequest *request, HaFault *fault)
 {
-	const HaPlace place = ha_operator_place(self);
-	HaOperator *op = ha_contact_open(&reach->contact, &place, HA_CONTACT_ONE_US, fault);
-	HaReply reply = {.answer = HA_ANSWER_NOT_READY};
-	bool ok = op != NULL && ha_operator_request(op, request, &reply, HA_CONTACT_ONE_US, fault);
+	HaAnswer answer;
 
-	ha_operator_close(op);
-	return ok &&
-		(reply.answer == HA_ANSWER_DONE ||
+	return ha_reach_ask_member(reach, self, request, &answer, fault) &&
+		(answer == HA_ANSWER_DONE ||
 		 ha_fault(fault, "run pg_haops status; if there is no leader, " FORCE_HINT,
 				  "this node cannot campaign: it hears a leader, or has no vote"));
 }
