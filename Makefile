@@ -35,9 +35,10 @@ API_SQL = runtime/server/00_header runtime/server/10_schema cluster/server/clust
 	alerts/server/rules alerts/server/rules_data alerts/server/rules_backup \
 	$(addprefix report/server/report_,statements history parts merge databases figures summary tables chart) \
 	report/server/report report/server/brief \
-	upgrade/server/legacy_views upgrade/server/legacy_rules upgrade/server/rule_merge extension/server/99_grants
-# The update script has these around the parts of the install script.
-UPDATE_BEFORE = $(addprefix upgrade/server/,update_begin update_changes)
+	upgrade/server/edited_rules upgrade/server/rule_merge extension/server/99_grants
+# An update script has these around the parts of the install script, and the steps of the releases after UPDATE_BEFORE.
+UPDATE_BEFORE = $(addprefix upgrade/server/,update_begin update_dependents)
+UPDATE_STEPS = upgrade/server/update_changes
 UPDATE_AFTER = $(addprefix upgrade/server/,update_rules update_end)
 
 # --------------------------------------------------------------------------------------------------
@@ -53,8 +54,10 @@ PG_SERVER_INCLUDE := $(shell $(PG_CONFIG) --includedir-server 2>/dev/null)
 # The one place that defines the version is the control file.
 HA_VERSION := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" pg_haops.control)
 RELEASED = src/upgrade/released
-LAST_VERSION := $(shell awk '/^[0-9]/ { version = $$1 } END { print version }' $(RELEASED)/list)
-VERSION_FLAG = -DHA_VERSION='"$(HA_VERSION)"'
+OLD_VERSIONS := $(shell awk '/^[0-9]/ && !seen[$$1]++ { print $$1 }' $(RELEASED)/list)
+LAST_VERSION := $(lastword $(OLD_VERSIONS))
+UPDATE_SCRIPTS = $(OLD_VERSIONS:%=pg_haops--%--$(HA_VERSION).sql)
+VERSION_FLAG = -DHA_VERSION='"$(HA_VERSION)"' -DHA_LAST_VERSION='"$(LAST_VERSION)"'
 
 # PGXS overwrites a CC of the environment, which is also how `make demo CC=...` reaches its inner make.
 ifneq ($(origin CC),default)
@@ -99,8 +102,7 @@ LOGIN = $(addprefix cluster/server/,admission usability blocked_logins) settings
 LOGIN_FROM_LIB = common/clock pgtools/login
 OBJS = $(patsubst %,build/server/%.o,$(COMMIT) $(LOGIN)) $(LOGIN_FROM_LIB:%=build/lib/%.o) \
 	$(patsubst %,build/server/%.o,$(filter-out $(COMMIT) $(LOGIN),$(SERVER_UNITS)))
-DATA = $(wildcard $(RELEASED)/*.sql)
-DATA_built = pg_haops--$(HA_VERSION).sql pg_haops--$(LAST_VERSION)--$(HA_VERSION).sql
+DATA_built = pg_haops--$(HA_VERSION).sql $(UPDATE_SCRIPTS)
 DOCS = $(addprefix packaging/systemd/,pg_haops.conf pg_haops-notify.service pg_haops-witness.service \
 	pg_haops-backup.service pg_haops-pgdg.conf)
 EXTRA_CLEAN = build pg_haops
@@ -169,7 +171,7 @@ build/server/version: FORCE
 
 sql_parts = $(1:%=src/%.sql)
 SQL_INPUTS = $(call sql_parts,$(API_SQL)) $(PAGE)/style.css $(PAGE)/report.css build/released_rules.sql Makefile
-EXPAND_SQL = sed -E -e 's/@VERSION@/$(HA_VERSION)/; s/@LAST_VERSION@/$(LAST_VERSION)/' \
+EXPAND_SQL = sed -E -e 's/@VERSION@/$(HA_VERSION)/; s/@OLD_VERSION@/$*/; s/@LAST_VERSION@/$(LAST_VERSION)/' \
 	-e '/^@STYLE@$$/{r $(PAGE)/style.css' -e 'r $(PAGE)/report.css' -e 'd}' \
 	-e '/^@RELEASED_RULES@$$/{r build/released_rules.sql' -e 'd}'
 
@@ -180,9 +182,15 @@ build/released_rules.sql: $(RELEASED)/rules
 pg_haops--$(HA_VERSION).sql: $(SQL_INPUTS)
 	$(EXPAND_SQL) $(call sql_parts,$(API_SQL)) >$@
 
-pg_haops--$(LAST_VERSION)--$(HA_VERSION).sql: $(SQL_INPUTS) $(call sql_parts,$(UPDATE_BEFORE) $(UPDATE_AFTER)) \
-	src/upgrade/server/update.sed
-	$(EXPAND_SQL) $(call sql_parts,$(firstword $(API_SQL)) $(UPDATE_BEFORE)) >$@
+# Each release has one script that leads straight to this version, with the steps of all releases after it.
+RELEASED_STEPS = $(sort $(wildcard $(RELEASED)/*/*.sql))
+versions_after = $(shell echo ' $(OLD_VERSIONS) ' | sed 's/.* $(1) //')
+steps_after = $(foreach version,$(call versions_after,$(1)),$(filter $(RELEASED)/$(version)/%,$(RELEASED_STEPS)))
+
+$(UPDATE_SCRIPTS): pg_haops--%--$(HA_VERSION).sql: $(SQL_INPUTS) $(RELEASED)/list $(RELEASED_STEPS) \
+	$(call sql_parts,$(UPDATE_BEFORE) $(UPDATE_STEPS) $(UPDATE_AFTER)) src/upgrade/server/update.sed
+	$(EXPAND_SQL) $(call sql_parts,$(firstword $(API_SQL)) $(UPDATE_BEFORE)) $(call steps_after,$*) \
+		$(call sql_parts,$(UPDATE_STEPS)) >$@
 	$(EXPAND_SQL) -f src/upgrade/server/update.sed \
 		$(call sql_parts,$(filter-out $(firstword $(API_SQL)),$(API_SQL))) >>$@
 	$(EXPAND_SQL) $(call sql_parts,$(UPDATE_AFTER)) >>$@

@@ -6,7 +6,7 @@ FROM haops_internal.rule_traits();
 -- Rules: the default ones, what is refused, who may write one and whose rights it has; silences.
 SELECT name, severity, comparison AS is, threshold, critical_threshold AS critical, end_threshold AS ends, pending_for,
 	keep_firing_for AS keep, every, evaluate_on
-FROM ONLY haops.alert_rule ORDER BY name COLLATE "C";
+FROM haops.alert_rule ORDER BY name COLLATE "C";
 
 -- Each of them can be evaluated: no row may come.
 SELECT r.name, p.note FROM haops.alert_rule r CROSS JOIN LATERAL haops.preview_alert(r.name) p

@@ -4,7 +4,7 @@
 
 # Regression tests (sql/, expected/), in the order in which they run, one after the other.
 REGRESS = roles settings cluster locks bloat indexes replication statements tables health inspect \
-	messages alerts legacy privileges objects
+	messages alerts privileges objects
 
 # How long the tests take: make check-sim SEEDS=1000000, make check-fuzz SECONDS=600.
 SEEDS ?= 20000
@@ -219,7 +219,7 @@ list-domains:
 
 list-sources:
 	@printf '%s\n' $(patsubst %,src/%.c,$(LIB_UNITS) $(SERVER_UNITS) $(CLI_UNITS)) $(SCRIPTS) \
-		$(call sql_parts,$(API_SQL) $(UPDATE_BEFORE) $(UPDATE_AFTER))
+		$(call sql_parts,$(API_SQL) $(UPDATE_BEFORE) $(UPDATE_STEPS) $(UPDATE_AFTER)) $(RELEASED_STEPS)
 
 list-tests:
 	@printf '%s\n' $(UNIT_TESTS) $(UNIT_SUPPORT) $(SIM_SOURCES) test/sim/unit/alive.c $(FUZZ_TESTS) $(SOAK_TESTS) \

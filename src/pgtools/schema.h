@@ -12,11 +12,16 @@
 #include <stdbool.h>
 #include <string.h>
 
+/* The library and the program serve the catalogs of this version and of the last release. */
+#define HA_SCHEMA_TOO_OLD "extension pg_haops is outdated: run pg_haops upgrade"
+#define HA_SCHEMA_IS_TOO_OLD_SQL \
+	"SELECT string_to_array(extversion, '.')::integer[] < string_to_array('" HA_LAST_VERSION "', '.')::integer[]" \
+	" FROM pg_extension WHERE extname = 'pg_haops'"
+
 /* The search_path is pg_catalog, pg_temp. */
 #define HA_SCHEMA_ENTER \
 	"DO $$ BEGIN" \
-	" IF to_regclass('haops.alert_episode') IS NOT NULL AND to_regnamespace('haops_internal') IS NULL THEN" \
-	" RAISE 'extension pg_haops is outdated: run ALTER EXTENSION pg_haops UPDATE'; END IF;" \
+	" IF (" HA_SCHEMA_IS_TOO_OLD_SQL ") THEN RAISE '" HA_SCHEMA_TOO_OLD "'; END IF;" \
 	" LOCK TABLE haops_internal.statement_run IN ACCESS SHARE MODE;" \
 	" PERFORM FROM pg_extension e JOIN pg_roles o ON o.oid = e.extowner AND o.rolsuper" \
 	" JOIN pg_namespace n ON n.nspname IN ('haops', 'haops_internal') AND n.nspowner = e.extowner" \

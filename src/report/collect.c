@@ -27,9 +27,8 @@ typedef enum Extension
 {
 	EXTENSION_UNKNOWN,
 	EXTENSION_MISSING,
-	EXTENSION_OUTDATED, /* knows neither periods nor other databases */
-	EXTENSION_LOCAL,	/* each other database needs an extension of its own */
-	EXTENSION_CURRENT
+	EXTENSION_TOO_OLD,
+	EXTENSION_USABLE
 } Extension;
 
 /* The argument becomes $1. The answer is valid until the next call. */
@@ -77,16 +76,16 @@ no_answer(const HaMember *member)
 static Extension
 extension_in(const HaReportSource *source, const char *database, HaFault *fault)
 {
-	char version[HA_STATUS_SOFTWARE_SIZE];
+	char is_too_old[sizeof("t")];
 
 	if (!ha_pgconn_value(ha_databases_target(source->reach, source->writer, database, APPLICATION),
-						 HA_SQL(HA_SCHEMA_VERSION_SQL), version, sizeof(version), fault))
+						 HA_SQL(HA_SCHEMA_IS_TOO_OLD_SQL), is_too_old, sizeof(is_too_old), fault))
 		return EXTENSION_UNKNOWN;
-	if (version[0] == '\0')
+	if (is_too_old[0] == '\0')
 		return EXTENSION_MISSING;
-	return strverscmp(version, "1.1") < 0 ? EXTENSION_OUTDATED :
-		strverscmp(version, "1.2") < 0	  ? EXTENSION_LOCAL :
-											EXTENSION_CURRENT;
+	if (is_too_old[0] == 't')
+		return EXTENSION_TOO_OLD;
+	return EXTENSION_USABLE;
 }
 
 static bool
@@ -131,10 +130,10 @@ choose_database(HaReportSource *source, const HaDatabase *databases, HaFault *fa
 	Extension extension = extension_in(source, name, fault);
 
 	if (source->only_database != NULL && extension == EXTENSION_MISSING &&
-		extension_in(source, source->home, HA_FAULT_IGNORED) == EXTENSION_CURRENT)
+		extension_in(source, source->home, HA_FAULT_IGNORED) == EXTENSION_USABLE)
 	{
 		name = source->home;
-		extension = EXTENSION_CURRENT;
+		extension = EXTENSION_USABLE;
 	}
 	for (; source->only_database == NULL && extension <= EXTENSION_MISSING && databases->oid != 0; databases++)
 	{
@@ -241,7 +240,7 @@ has_unused_index(const json_t *part)
 	return false;
 }
 
-/* `step` names `sql` for the main database, which runs it in the other one if it is new enough for that. */
+/* `step` names `sql` for the main database, which runs it in the other one if it is pg_haops.database. */
 static json_t *
 ask_about(const HaReportSource *source, const HaMember *member, const HaDatabase *database, const char *step,
 		  const char *sql, const json_t *argument, HaFault *fault)
@@ -285,12 +284,12 @@ static json_t *
 describe_database(const HaReportSource *source, const HaDatabase *database, json_t *previous)
 {
 	HaFault fault = {.text = ""};
-	Extension extension = source->reaches_others ? EXTENSION_CURRENT : extension_in(source, database->name, &fault);
-	json_t *report = extension >= EXTENSION_LOCAL ? inspect_database(source, database, previous, &fault) : NULL;
+	Extension extension = source->reaches_others ? EXTENSION_USABLE : extension_in(source, database->name, &fault);
+	json_t *report = extension == EXTENSION_USABLE ? inspect_database(source, database, previous, &fault) : NULL;
 
 	if (report != NULL)
 		return json_pack("{ss so}", "name", database->label, "report", report);
-	if (extension == EXTENSION_MISSING || extension == EXTENSION_OUTDATED)
+	if (extension == EXTENSION_MISSING || extension == EXTENSION_TOO_OLD)
 		return json_pack("{ss ss}", "name", database->label, "code",
 						 extension == EXTENSION_MISSING ? "report.not_watched" : "report.outdated");
 	ha_command_say("could not check database %s: %s", database->label, fault.text);
@@ -329,16 +328,16 @@ ha_report_collect(HaReportSource *source, json_t *previous, json_t *parts, HaFau
 	bool has_others = source->only_database == NULL || strcmp(source->only_database, source->database) != 0;
 	json_t *part = NULL;
 
-	source->reaches_others = extension == EXTENSION_CURRENT && strcmp(source->database, source->home) == 0;
+	source->reaches_others = extension == EXTENSION_USABLE && strcmp(source->database, source->home) == 0;
 	if (has_others)
 		json_object_set_new(json_object_get(previous, "request"), "scope", json_string("all"));
 	if (has_others && source->only_database != NULL)
 		json_object_set_new(json_object_get(previous, "request"), "only", json_string(source->only_database));
-	if (extension == EXTENSION_OUTDATED && json_object_get(json_object_get(previous, "request"), "from") != NULL)
-		ha_fault(fault, "run pg_haops upgrade", "the extension in \"%s\" is too old for --from", source->database);
+	if (extension == EXTENSION_TOO_OLD)
+		ha_fault(fault, "run pg_haops upgrade", "the extension is outdated in database %s", source->database);
 	else if (databases != NULL && extension != EXTENSION_MISSING)
 		part = ask_members(source, previous, parts, fault);
-	if (part != NULL && extension >= EXTENSION_LOCAL && has_others)
+	if (part != NULL && extension == EXTENSION_USABLE && has_others)
 		add_databases(source, databases, previous, part);
 	free(databases);
 	return part != NULL;

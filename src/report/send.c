@@ -31,7 +31,7 @@ read_channel(const char *path, HaChannel *channel, HaFault *fault)
 						   channel, fault);
 }
 
-/* The summary leaves half of the room to the findings. An extension older than 1.2 has no summary. */
+/* The summary leaves half of the room to the findings. */
 static void
 add_summary(HaText *text, const json_t *summary, size_t most)
 {

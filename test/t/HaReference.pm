@@ -129,7 +129,7 @@ sub settings
 sub relations
 {
 	my ($kind) = @_;
-	my @relations = grep { $_->{comment} !~ /^deprecated/i } rows(<<"SQL");
+	my @relations = rows(<<"SQL");
 SELECT relname AS name, obj_description(c.oid, 'pg_class') AS comment,
 	to_regclass('haops_brief.' || relname) IS NOT NULL AS brief,
 	(SELECT json_agg(ARRAY[attname::text, atttypid::regtype::text, col_description(c.oid, attnum)] ORDER BY attnum)
@@ -160,7 +160,7 @@ sub function_section
 
 sub functions
 {
-	my @functions = grep { $_->{comment} !~ /^deprecated/i } rows(<<'SQL');
+	my @functions = rows(<<'SQL');
 SELECT proname AS name, obj_description(oid, 'pg_proc') AS comment, prorettype::regtype AS type, proretset, l.*
 FROM pg_proc, LATERAL (
 	SELECT string_agg(item, ', ' ORDER BY place) FILTER (WHERE NOT output) AS arguments,
@@ -195,10 +195,9 @@ sub rule_row
 
 sub rules
 {
-	my $legacy = HaBackup::read_file('src/upgrade/server/legacy_rules.sql');
-	my @rules = grep { $_->{enabled} || $legacy !~ /'$_->{name}'/ } rows(<<'SQL');
+	my @rules = rows(<<'SQL');
 SELECT *, ARRAY[date_part('epoch', pending_for), date_part('epoch', keep_firing_for), date_part('epoch', every)] times
-FROM ONLY haops.alert_rule
+FROM haops.alert_rule
 SQL
 
 	return table([qw(Rule Summary Severity Fires Critical Ends Pending Keep Every)], map { rule_row($_) } @rules);

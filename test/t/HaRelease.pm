@@ -74,15 +74,19 @@ sub script_path
 	return dirname($self->prefix($name) . "/$control") . "/pg_haops--$versions.sql";
 }
 
-# Makes CREATE EXTENSION pg_haops VERSION '$version' create that commit's catalog.
-sub offer_script
+# Gives the session's database that commit's catalog. This library refuses an old version, so it is set afterwards.
+sub create_catalog
 {
-	my ($self, $name, $version, $commit) = @_;
+	my ($self, $name, $session, $version, $commit) = @_;
 	my $script = HaBackup::read_file("$ENV{HAOPS_RELEASED}/$commit.sql");
 
-	# The install script of 1.1 refuses any other library.
+	# The install script of 1.1 refuses any other library, and the first one checks its rules with other arguments.
 	$script =~ s/(pg_haops[.]version', true[)] IS DISTINCT FROM) '1[.]1'/$1 '$NEW_VERSION'/;
-	HaBackup::write_file($self->script_path($name, $version), $script);
+	$script =~ s/^CREATE TRIGGER written .*?;\K/ALTER TABLE haops.alert_rule DISABLE TRIGGER written;/ms
+	  if $commit eq '8d271808';
+	HaBackup::write_file($self->script_path($name, "from_$commit"), $script);
+	$session->do("CREATE EXTENSION pg_haops VERSION from_$commit;
+		UPDATE pg_extension SET extversion = '$version' WHERE extname = 'pg_haops'");
 	return;
 }
 

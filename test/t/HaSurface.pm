@@ -7,7 +7,7 @@ use HaAlerts;
 use HaBackup;
 use HaWeb;
 
-# An old catalog calls a C function by its symbol, so the types under a symbol are listed, too.
+# The last release's catalog calls a C function by its symbol, so the types under a symbol are listed, too.
 my $CATALOG = <<'SQL';
 SET search_path = pg_catalog;
 WITH r AS (
@@ -35,6 +35,9 @@ UNION SELECT concat_ws(' ', 'setting', name, vartype, context, unit, '= ' || nul
 SQL
 
 sub listed { return split /\n/, HaBackup::read_file('test/surface.txt') }
+
+# The lines of the last release that this version has removed on purpose, each with an upgrade step in the changelog.
+sub removed { return split /\n/, HaBackup::read_file('test/surface-removed.txt') }
 
 sub json_keys
 {

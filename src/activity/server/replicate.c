@@ -15,6 +15,7 @@
 #include "fence/server/gate.h"
 #include "runtime/server/monitor_ask.h"
 #include "runtime/server/shmem.h"
+#include "runtime/server/sql_function.h"
 #include "runtime/server/workers.h"
 #include "utils/builtins.h"
 
@@ -25,7 +26,7 @@
 	"SELECT encode(string_agg(haops_internal.history_export(kind::int - 1, after_ms), '' ORDER BY kind), 'hex')" \
 	" FROM unnest($1::bigint[]) WITH ORDINALITY AS received (after_ms, kind)"
 
-PG_FUNCTION_INFO_V1(ha_api_history_export);
+HA_SQL_FUNCTION(ha_api_history_export);
 
 void
 ha_activity_check_write(bool ok)

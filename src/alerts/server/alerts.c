@@ -32,16 +32,17 @@
 #include "utils/timestamp.h"
 #include "commands/dbcommands.h"
 #include "runtime/server/guc_monitor.h"
+#include "runtime/server/sql_function.h"
 
-PG_FUNCTION_INFO_V1(ha_api_alert_rule_check);
-PG_FUNCTION_INFO_V1(ha_api_alert_template_check);
-PG_FUNCTION_INFO_V1(ha_api_alert_channels);
-PG_FUNCTION_INFO_V1(ha_api_alert_observed);
-PG_FUNCTION_INFO_V1(ha_api_test_alert);
-PG_FUNCTION_INFO_V1(ha_api_preview_alert);
-PG_FUNCTION_INFO_V1(ha_api_silence_fits);
-PG_FUNCTION_INFO_V1(ha_api_silence_names);
-PG_FUNCTION_INFO_V1(ha_api_rule_traits);
+HA_SQL_FUNCTION(ha_api_alert_rule_check);
+HA_SQL_FUNCTION(ha_api_alert_template_check);
+HA_SQL_FUNCTION(ha_api_alert_channels);
+HA_SQL_FUNCTION(ha_api_alert_observed);
+HA_SQL_FUNCTION(ha_api_test_alert);
+HA_SQL_FUNCTION(ha_api_preview_alert);
+HA_SQL_FUNCTION(ha_api_silence_fits);
+HA_SQL_FUNCTION(ha_api_silence_names);
+HA_SQL_FUNCTION(ha_api_rule_traits);
 
 #define TEST_LIMIT_US (45 * HA_SECOND_US)
 #define LABEL_BYTES_MAX \
@@ -54,8 +55,7 @@ ha_api_alert_rule_check(PG_FUNCTION_ARGS)
 {
 	if (!creating_extension)
 		ha_catalog_require_supported();
-	/* The first 1.0 catalog passes two arguments. */
-	if (PG_NARGS() == 3 && !PG_ARGISNULL(0) && !PG_ARGISNULL(1))
+	if (!PG_ARGISNULL(0) && !PG_ARGISNULL(1))
 		ha_rule_check(text_to_cstring(PG_GETARG_TEXT_PP(0)), PG_GETARG_BOOL(1),
 					  PG_ARGISNULL(2) ? (HaWords){0} : ha_words_of_array(PG_GETARG_DATUM(2)));
 	PG_RETURN_VOID();

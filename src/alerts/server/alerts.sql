@@ -172,7 +172,7 @@ BEGIN
 		RETURN NEW;
 	END IF;
 	IF restored THEN
-		DELETE FROM ONLY haops.alert_rule r WHERE r.name = NEW.name AND r.is_default AND r.changed_at IS NULL;
+		DELETE FROM haops.alert_rule r WHERE r.name = NEW.name AND r.is_default AND r.changed_at IS NULL;
 		IF FOUND AND NOT NEW.is_default THEN
 			RAISE WARNING 'your rule "%" replaces the default rule of the same name', NEW.name;
 		END IF;
@@ -393,9 +393,7 @@ CREATE VIEW haops.alerts AS
 		haops_internal.with_statements(e.description, pg_catalog.now()) AS description, e.alert_id,
 		(SELECT 'cannot be sent: this server has no usable channel; add one with pg_haops channel add'
 			WHERE NOT pg_catalog.pg_is_in_recovery()
-			AND NOT EXISTS (SELECT FROM haops_internal.alert_channels() c WHERE c.state <> 'unusable')) AS note,
-		(SELECT pg_catalog.max(d.created_at) FROM haops.alert_notification d WHERE d.alert_id = e.alert_id) AS told_at,
-		e.suppressed_by AS muted, e.alert_id AS episode
+			AND NOT EXISTS (SELECT FROM haops_internal.alert_channels() c WHERE c.state <> 'unusable')) AS note
 	FROM haops_internal.alert e
 	WHERE e.ended_at IS NULL AND (e.fired_at IS NOT NULL OR e.unknown_since IS NULL)
 		AND (SELECT pg_catalog.count(*) FROM haops_internal.alert_channels()) >= 0; -- it warns without the library
@@ -417,9 +415,6 @@ COMMENT ON COLUMN haops.alerts.unknown_since IS 'since when the rule could not b
 COMMENT ON COLUMN haops.alerts.description IS 'what it means and what to do';
 COMMENT ON COLUMN haops.alerts.note IS 'a warning if this server has no usable channel';
 COMMENT ON COLUMN haops.alerts.alert_id IS 'as in haops.alert_notification';
-COMMENT ON COLUMN haops.alerts.told_at IS 'deprecated name of notified_at';
-COMMENT ON COLUMN haops.alerts.muted IS 'deprecated name of suppressed_by';
-COMMENT ON COLUMN haops.alerts.episode IS 'deprecated name of alert_id';
 
 CREATE FUNCTION haops_internal.warn_outside_alert_database() RETURNS boolean
 LANGUAGE plpgsql STABLE STRICT PARALLEL RESTRICTED
@@ -445,8 +440,7 @@ CREATE VIEW haops.alert_history AS
 		coalesce(e.worst -> 'labels', e.labels) AS labels,
 		coalesce(e.worst ->> 'value', e.value) AS value, e.starts_at, e.fired_at, e.ended_at,
 		coalesce(e.ended_at, pg_catalog.clock_timestamp()) - e.starts_at AS lasted,
-		e.reason, d.notifications, d.sent, d.last_sent_at, e.severity AS last_severity, e.value AS last_value,
-		e.alert_id AS episode, d.notifications AS deliveries
+		e.reason, d.notifications, d.sent, d.last_sent_at, e.severity AS last_severity, e.value AS last_value
 	FROM haops_internal.alert e
 	CROSS JOIN LATERAL (
 		SELECT pg_catalog.count(*) FILTER (WHERE d.state <> 'merged') AS notifications,
@@ -471,8 +465,6 @@ COMMENT ON COLUMN haops.alert_history.sent IS 'notifications that the receivers 
 COMMENT ON COLUMN haops.alert_history.last_sent_at IS 'when the last notification was confirmed';
 COMMENT ON COLUMN haops.alert_history.last_severity IS 'severity when the condition last held';
 COMMENT ON COLUMN haops.alert_history.last_value IS 'value when the condition last held';
-COMMENT ON COLUMN haops.alert_history.episode IS 'deprecated name of alert_id';
-COMMENT ON COLUMN haops.alert_history.deliveries IS 'deprecated name of notifications';
 
 CREATE FUNCTION haops_internal.rule_traits(
 	OUT rule text, OUT "check" text, OUT one_database boolean, OUT covers_event boolean) RETURNS SETOF record

@@ -10,7 +10,7 @@ SET plan_cache_mode = force_generic_plan
 SET search_path = pg_catalog, pg_temp
 AS $$
 BEGIN
-	RETURN greatest(now() - interval '1 day', least(now() - margin - 2 * (SELECT every FROM ONLY haops.alert_rule
+	RETURN greatest(now() - interval '1 day', least(now() - margin - 2 * (SELECT every FROM haops.alert_rule
 		WHERE name = $1), min(starts_at) - margin))
 	FROM haops_internal.alert a WHERE a.rule = $1 AND ended_at IS NULL;
 END

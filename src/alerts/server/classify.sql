@@ -1,7 +1,7 @@
 -- classify.sql: the only SQL that matches the text of messages.
 --
--- These texts come from other programs (PostgreSQL, pg_haops send, the backup server) or other members, possibly of an
--- older version, and are stored without a code. Default rules that a user has changed call answer_zh() and error_zh().
+-- These texts come from other programs (PostgreSQL, pg_haops send, the backup server) or other members, and are
+-- stored without a code. Default rules that a user has changed call answer_zh() and error_zh().
 
 -- The first row that fits is used. What follows a colon may be a stranger's text, and decides nothing.
 CREATE FUNCTION haops_internal.classify(subject text, message text) RETURNS text

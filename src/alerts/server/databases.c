@@ -196,16 +196,16 @@ names_database(const HaRule *rule, const HaJobTarget *target)
 }
 
 /*
- * Release 1.1 ran a rule only in databases with the extension, so a user's pattern may match others for which the rule
- * was never meant. A failure there counts only after a success. A rule that was written since the server's start is
- * not that old, so only a missing object excuses it. Open alerts stay as they are.
+ * A user's pattern may match databases without the extension, for which the rule was never meant. A failure there
+ * counts only after a success. A rule that was written since the server's start was written for today's databases, so
+ * only a missing object excuses it. Open alerts stay as they are.
  */
 static void
 skip_where_not_meant(const HaJobTarget *target, RuleState *state, HaOutcome *outcome)
 {
 	state->has_worked |= outcome->known;
 	state->is_skipped = !state->has_worked && !state->rule->has_default_query &&
-		target->database.state < HA_DATABASE_VERSION_1_1 && !names_database(state->rule, target) &&
+		target->database.state != HA_DATABASE_INSTALLED && !names_database(state->rule, target) &&
 		(outcome->lacks_object || state->rule->changed_us < ha_unix_ms(PgStartTime) * 1000);
 	if (state->is_skipped)
 		*outcome = (HaOutcome){.known = true, .partial = true, .why = psprintf("skipped: %s", outcome->why)};

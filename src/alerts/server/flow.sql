@@ -8,7 +8,7 @@ AS $$
 	SELECT ARRAY[array_position('{info, warning, critical}', severity),
 		CASE WHEN value ~ '^-?([0-9]+([.][0-9]+)?(e[-+][0-9]{1,3})?|Infinity)$' THEN value::numeric END * (
 			SELECT CASE rtrim(r.comparison, '=') WHEN '>' THEN 1 WHEN '<' THEN -1 END
-			FROM ONLY haops.alert_rule r WHERE r.name = rule)]
+			FROM haops.alert_rule r WHERE r.name = rule)]
 $$;
 COMMENT ON FUNCTION haops_internal.alert_rank(text, text, text) IS 'orders the states of an alert: greater is worse';
 

@@ -1,7 +1,7 @@
 /*
  * outcome.h: the result of a rule as JSON, in which it travels from the rules worker, a job or another member.
  *
- * An answer is {"now_us": ..., "results": [{"rule": ..., "at_us": ..., and the outcome}, ...]}. Older members read it.
+ * An answer is {"now_us": ..., "results": [{"rule": ..., "at_us": ..., and the outcome}, ...]}.
  */
 #ifndef HA_ALERTS_SERVER_OUTCOME_H
 #define HA_ALERTS_SERVER_OUTCOME_H

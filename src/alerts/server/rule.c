@@ -141,15 +141,11 @@ static const char rules_query[] =
 	" (extract(epoch FROM r.repeat_every) * 1000000)::bigint, r.page,"
 	" nullif(pg_get_userbyid(r.owner_id)::text, 'unknown (OID=' || r.owner_id || ')')," /* anybody can lock pg_roles */
 	" md5(concat_ws(E'\\x01', r.query, coalesce(r.comparison, '-'), coalesce(r.threshold::text, '-'), r.labels::text,"
-	" r.evaluate_on, ROW(r.critical_threshold, r.end_threshold, r.identified_by), d.databases)),"
+	" r.evaluate_on, ROW(r.critical_threshold, r.end_threshold, r.identified_by), r.databases)),"
 	" (extract(epoch FROM r.changed_at) * 1000000)::bigint,"
 	" r.is_default AND (r.changed_at IS NULL"
-	" OR r.query !~* '[[:<:]](now(?![(])|today|tomorrow|yesterday|reg(?!exp))'), d.databases, r.is_default"
-	/* The 1.0 catalog lacks this column; the name then refers to the outer NULL. */
-	" FROM haops.alert_rule r, LATERAL (SELECT (SELECT databases FROM (SELECT r.*) own)"
-	" FROM (SELECT NULL::text[] AS databases) fallback) d"
-	" WHERE CASE WHEN $1 IS NULL THEN r.enabled AND r.tableoid = 'haops.alert_rule'::regclass"
-	" ELSE r.name = $1 END ORDER BY r.name";
+	" OR r.query !~* '[[:<:]](now(?![(])|today|tomorrow|yesterday|reg(?!exp))'), r.databases, r.is_default"
+	" FROM haops.alert_rule r WHERE CASE WHEN $1 IS NULL THEN r.enabled ELSE r.name = $1 END ORDER BY r.name";
 
 static HaRule *
 rule_of(HeapTuple tuple, TupleDesc form)
@@ -902,7 +898,7 @@ with_database(const HaRule *rule, const char *remedy, const char *database)
 {
 	const HaDatabase *place = rule->databases.count > 0 ? ha_job_database(database) : NULL;
 
-	if (place != NULL && place->state < HA_DATABASE_VERSION_1_1)
+	if (place != NULL && place->state != HA_DATABASE_INSTALLED)
 		return psprintf("-- shell: pg_haops report%s%s", quote_identifier(database) == database ? " --database " : "",
 						quote_identifier(database) == database ? database : "");
 	if (rule->databases.count > 0 && quote_identifier(database) != database)

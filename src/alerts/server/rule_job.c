@@ -144,7 +144,7 @@ ha_rule_job(StringInfo request, StringInfo reply)
 	StringInfo json = makeStringInfo();
 
 	appendStringInfoString(json, "{\"results\":[");
-	if (ha_jobs_shmem->job.state < HA_DATABASE_VERSION_1_1)
+	if (ha_jobs_shmem->job.state != HA_DATABASE_INSTALLED)
 		ha_embedded_begin();
 	while (request->cursor < request->len)
 	{

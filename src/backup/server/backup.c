@@ -23,12 +23,13 @@
 #include "utils/builtins.h"
 #include "status/pure/event_decode.h"
 #include "rejoin/rewind/missing_wal.h"
+#include "runtime/server/sql_function.h"
 #include "storage/ipc.h"
 
-PG_FUNCTION_INFO_V1(ha_api_seal_wal);
-PG_FUNCTION_INFO_V1(ha_api_take_wal);
-PG_FUNCTION_INFO_V1(ha_api_tell_drill);
-PG_FUNCTION_INFO_V1(ha_api_tell_failover_drill);
+HA_SQL_FUNCTION(ha_api_seal_wal);
+HA_SQL_FUNCTION(ha_api_take_wal);
+HA_SQL_FUNCTION(ha_api_tell_drill);
+HA_SQL_FUNCTION(ha_api_tell_failover_drill);
 
 #define TAKE_AHEAD_SEGMENTS 16
 

@@ -19,6 +19,7 @@
 #include "status/pure/glossary.h"
 #include "fence/server/gate.h"
 #include "runtime/server/shmem.h"
+#include "runtime/server/sql_function.h"
 #include "status/pure/translation.h"
 #include "utils/acl.h"
 #include "utils/array.h"
@@ -26,15 +27,15 @@
 #include "utils/formatting.h"
 #include "utils/timestamp.h"
 
-PG_FUNCTION_INFO_V1(ha_api_cluster_members);
-PG_FUNCTION_INFO_V1(ha_api_events);
-PG_FUNCTION_INFO_V1(ha_api_readiness);
-PG_FUNCTION_INFO_V1(ha_api_fence);
-PG_FUNCTION_INFO_V1(ha_api_roles);
-PG_FUNCTION_INFO_V1(ha_api_member_blocks);
-PG_FUNCTION_INFO_V1(ha_api_localized_events);
-PG_FUNCTION_INFO_V1(ha_api_cluster_problems);
-PG_FUNCTION_INFO_V1(ha_api_cluster_word);
+HA_SQL_FUNCTION(ha_api_cluster_members);
+HA_SQL_FUNCTION(ha_api_events);
+HA_SQL_FUNCTION(ha_api_readiness);
+HA_SQL_FUNCTION(ha_api_fence);
+HA_SQL_FUNCTION(ha_api_roles);
+HA_SQL_FUNCTION(ha_api_member_blocks);
+HA_SQL_FUNCTION(ha_api_localized_events);
+HA_SQL_FUNCTION(ha_api_cluster_problems);
+HA_SQL_FUNCTION(ha_api_cluster_word);
 
 static const char *const severity[] = {"info", "warning", "critical"};
 

@@ -5,9 +5,10 @@
 
 #include "cluster/server/guc_hooks.h"
 #include "fmgr.h"
+#include "runtime/server/sql_function.h"
 #include "utils/builtins.h"
 
-PG_FUNCTION_INFO_V1(ha_api_failing_hook);
+HA_SQL_FUNCTION(ha_api_failing_hook);
 
 Datum
 ha_api_failing_hook(PG_FUNCTION_ARGS)

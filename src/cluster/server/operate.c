@@ -15,16 +15,17 @@
 #include "runtime/server/process_kind.h"
 #include "runtime/server/requests.h"
 #include "runtime/server/shmem.h"
+#include "runtime/server/sql_function.h"
 #include "runtime/server/workers.h"
 #include "storage/latch.h"
 #include "utils/builtins.h"
 
-PG_FUNCTION_INFO_V1(ha_api_switchover);
-PG_FUNCTION_INFO_V1(ha_api_pause);
-PG_FUNCTION_INFO_V1(ha_api_resume);
-PG_FUNCTION_INFO_V1(ha_api_set_priority);
-PG_FUNCTION_INFO_V1(ha_api_set_sync);
-PG_FUNCTION_INFO_V1(ha_api_set_vote);
+HA_SQL_FUNCTION(ha_api_switchover);
+HA_SQL_FUNCTION(ha_api_pause);
+HA_SQL_FUNCTION(ha_api_resume);
+HA_SQL_FUNCTION(ha_api_set_priority);
+HA_SQL_FUNCTION(ha_api_set_sync);
+HA_SQL_FUNCTION(ha_api_set_vote);
 
 #define ANSWER_TIMEOUT_MS 10000
 #define AGAIN_MS 100

@@ -11,12 +11,13 @@
 #include "catalog/index.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_inherits.h"
+#include "runtime/server/sql_function.h"
 #include "storage/bufmgr.h"
 #include "storage/lmgr.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
-PG_FUNCTION_INFO_V1(ha_api_seems_emptied);
+HA_SQL_FUNCTION(ha_api_seems_emptied);
 
 #define SAMPLE_PAGES 100
 #define FEW_ROWS 50 /* autovacuum leaves a new table with so many alone, too */

@@ -17,6 +17,7 @@
 #include "funcapi.h"
 #include "pgtools/pure/conf.h"
 #include "replication/walsender.h"
+#include "runtime/server/sql_function.h"
 #include "storage/bufmgr.h"
 #include "storage/fd.h"
 #include "storage/lmgr.h"
@@ -27,13 +28,13 @@
 #include "utils/syscache.h"
 #include "utils/timestamp.h"
 
-PG_FUNCTION_INFO_V1(ha_api_sequence_value);
-PG_FUNCTION_INFO_V1(ha_api_filesystems);
-PG_FUNCTION_INFO_V1(ha_api_temp_files_in);
-PG_FUNCTION_INFO_V1(ha_api_setting_is_own);
-PG_FUNCTION_INFO_V1(ha_api_connections_taken);
-PG_FUNCTION_INFO_V1(ha_api_connections_of);
-PG_FUNCTION_INFO_V1(ha_api_horizon_ignores);
+HA_SQL_FUNCTION(ha_api_sequence_value);
+HA_SQL_FUNCTION(ha_api_filesystems);
+HA_SQL_FUNCTION(ha_api_temp_files_in);
+HA_SQL_FUNCTION(ha_api_setting_is_own);
+HA_SQL_FUNCTION(ha_api_connections_taken);
+HA_SQL_FUNCTION(ha_api_connections_of);
+HA_SQL_FUNCTION(ha_api_horizon_ignores);
 
 /* ---- Connections ---- */
 
@@ -159,7 +160,7 @@ ha_api_sequence_value(PG_FUNCTION_ARGS)
 	}
 	values[0] = Int64GetDatum(value);
 	nulls[0] = reason != NULL;
-	values[1] = CStringGetTextDatum(reason != NULL ? ha_msg_code(reason) : "");
+	values[1] = CStringGetTextDatum(reason != NULL ? reason : "");
 	nulls[1] = reason == NULL;
 	PG_RETURN_DATUM(HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls)));
 }

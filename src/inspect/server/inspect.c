@@ -22,6 +22,7 @@
 #include "common/clock.h"
 #include "runtime/server/catalog_version.h"
 #include "runtime/server/embedded/embedded.h"
+#include "runtime/server/sql_function.h"
 #include "runtime/server/words.h"
 #include "utils/acl.h"
 #include "utils/array.h"
@@ -46,16 +47,12 @@
 	" AND haops_internal.printable(undo) IS NOT NULL) THEN haops_internal.printable(fix) END," \
 	" CASE WHEN pg_catalog.length(undo) <= 600 AND (pg_catalog.length(fix) > 600) IS NOT true" \
 	" THEN haops_internal.printable(undo) END, place, total, messages" \
-	" FROM (SELECT %s FROM (SELECT f.*," \
+	" FROM (SELECT severity, haops_internal.format_message(to_jsonb(object)) AS object," \
+	" haops_internal.format_message(to_jsonb(finding)) AS finding, fix, undo, place, total, to_jsonb(f) AS messages" \
+	" FROM (SELECT f.*," \
 	" pg_catalog.row_number() OVER (PARTITION BY severity ORDER BY weight DESC NULLS LAST, object) AS place," \
 	" pg_catalog.count(*) OVER (PARTITION BY severity) AS total FROM (%s) AS f) AS f WHERE place <= %d) AS f" \
 	" ORDER BY pg_catalog.array_position(ARRAY['critical', 'warning', 'info'], severity), place"
-
-/* The columns of a check, with and without the catalog of messages. */
-#define COLUMNS \
-	"severity, haops_internal.format_message(to_jsonb(object)) AS object," \
-	" haops_internal.format_message(to_jsonb(finding)) AS finding, fix, undo, place, total, to_jsonb(f) AS messages"
-#define COLUMNS_1_0 "f.*, NULL AS messages"
 
 /* Of haops_internal.inspect_rows(); inspect_messages() has one more. */
 #define TEXT_COLUMNS 9
@@ -69,8 +66,8 @@ typedef struct Check
 	char *query;
 } Check;
 
-PG_FUNCTION_INFO_V1(ha_api_inspect_rows);
-PG_FUNCTION_INFO_V1(ha_api_inspect_messages);
+HA_SQL_FUNCTION(ha_api_inspect_rows);
+HA_SQL_FUNCTION(ha_api_inspect_messages);
 
 /* ---- Rows ---- */
 
@@ -173,9 +170,7 @@ run_check(FunctionCallInfo fcinfo, const Check *check, int32 limit_ms, const cha
 	{
 		XactReadOnly = true; /* until the subtransaction ends, which brings the old value back */
 		ha_limit_begin(limit_ms);
-		if (SPI_execute(ha_embedded_expand(
-							psprintf(FINDINGS, ha_msg_has_catalog() ? COLUMNS : COLUMNS_1_0, check->query, rows_limit)),
-						true, 0) != SPI_OK_SELECT)
+		if (SPI_execute(ha_embedded_expand(psprintf(FINDINGS, check->query, rows_limit)), true, 0) != SPI_OK_SELECT)
 			elog(ERROR, "the check is not a query");
 		ha_limit_end(limits);
 		if (ha_limit_passed())

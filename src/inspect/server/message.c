@@ -15,6 +15,7 @@
 #include "funcapi.h"
 #include "mb/pg_wchar.h"
 #include "runtime/server/catalog_version.h"
+#include "runtime/server/sql_function.h"
 #include "utils/builtins.h"
 #include "utils/json.h"
 #include "utils/jsonb.h"
@@ -22,59 +23,14 @@
 #include "utils/memutils.h"
 #include "utils/syscache.h"
 
-PG_FUNCTION_INFO_V1(ha_api_msg);
-PG_FUNCTION_INFO_V1(ha_api_msg_join);
-PG_FUNCTION_INFO_V1(ha_api_format_message);
-
-/* What the C functions return to the SQL of 1.0, which matches this wording. Do not edit it. */
-static const char *const wording_1_0[][2] = {
-	{"check.failed", "not checked because %s"},
-	{"check.more", "and %s more"},
-	{"check.no_privilege", "not checked because this role lacks pg_monitor"},
-	{"check.primary_only", "not checked because this server is a standby: run it on the primary"},
-	{"check.standby_only", "not checked because this server is a primary: run it on the standbys"},
-	{"check.timeout", "not checked because it took longer than its limit of %s s"},
-	{"check.total_timeout", "not checked because the inspection reached its limit of %s s"},
-	{"index.analyze_afterwards",
-	 "the statistics of its expressions are dropped with it: run ANALYZE afterwards, and compare plans"},
-	{"index.cluster_other", "the table is clustered on it: ALTER TABLE ... CLUSTER ON the other index first"},
-	{"index.locked", "the table is locked: the statement that creates the index again is not available now"},
-	{"index.more_columns", "it has the same columns and more"},
-	{"index.nulls_order",
-	 "the order of NULLs differs; the columns contain none, but an ORDER BY with NULLS FIRST or LAST may need it"},
-	{"index.other_slower", "searches by its columns alone may be slower in the larger index"},
-	{"index.same_key", "the same key"},
-	{"index.same_prefix", "it begins with the same columns"},
-	{"lag.at_least", "behind for longer than %s s, the longest time that is measured"},
-	{"lag.delay", "recovery_min_apply_delay is %s ms"},
-	{"lag.delayed", "recovery_min_apply_delay is set"},
-	{"lag.held_up", "a query holds up its replay, so it receives no WAL"},
-	{"lag.leader_silent", "there is no recent message from the leader: the lag is not known"},
-	{"lag.no_answer", "it does not answer"},
-	{"lag.no_lease", "this server has no lease, so another may be the leader: the lag is not known"},
-	{"lag.no_replay", "it receives WAL but does not replay it"},
-	{"lag.no_wal", "it receives no WAL from the leader"},
-	{"lag.not_in_recovery", "it is not in recovery, and not the leader"},
-	{"lag.not_preloaded", "the lag in time needs pg_haops in shared_preload_libraries"},
-	{"lag.primary_unknown", "the position of the primary is not known here: see upstream_lag_bytes"},
-	{"lag.receiver_error", "the WAL receiver ended with: %s"},
-	{"lag.slot_inactive", "its slot is not in use: see haops.replication_slots"},
-	{"lag.slot_lost", "its slot has lost WAL that it needs"},
-	{"lag.slot_unused", "its slot was never used"},
-	{"lag.timeline", "it is on timeline %s, the primary on %s"},
-	{"sequence.damaged", "damaged"},
-	{"sequence.gone", "gone"},
-	{"sequence.locked", "locked by another session"},
-	{"sequence.never_called", "never called"},
-	{"sequence.other_session", "another session's"},
-	{"sequence.unlogged", "unlogged: it has no value on a standby"},
-	{"sequence.wrong_kind", "no sequence"},
-};
+HA_SQL_FUNCTION(ha_api_msg);
+HA_SQL_FUNCTION(ha_api_msg_join);
+HA_SQL_FUNCTION(ha_api_format_message);
 
 typedef struct Formatter
 {
 	StringInfoData text;
-	Jsonb *catalog; /* NULL: use wording_1_0 */
+	Jsonb *catalog;
 	bool chinese;
 } Formatter;
 
@@ -98,7 +54,7 @@ get_embedded_catalog(void)
 	return catalog;
 }
 
-/* The result of haops_internal.message_catalog(), cached until that function is replaced. NULL if there is none. */
+/* The result of haops_internal.message_catalog(), cached until that function is replaced. */
 static Jsonb *
 get_catalog(void)
 {
@@ -110,7 +66,7 @@ get_catalog(void)
 									  ObjectIdGetDatum(get_namespace_oid("haops_internal", true)));
 
 	if (!HeapTupleIsValid(tuple))
-		return NULL;
+		elog(ERROR, "function haops_internal.message_catalog() does not exist");
 	if (catalog == NULL || xmin != HeapTupleHeaderGetRawXmin(tuple->t_data) || !ItemPointerEquals(&tid, &tuple->t_self))
 	{
 		Oid function = ((Form_pg_proc) GETSTRUCT(tuple))->oid;
@@ -118,9 +74,9 @@ get_catalog(void)
 		if (catalog != NULL)
 			pfree(catalog);
 		catalog = NULL;
-		/* Beside an older version, any user may have created a function of this name. */
-		if (getExtensionOfObject(ProcedureRelationId, function) == get_extension_oid("pg_haops", false))
-			catalog = keep_catalog(OidFunctionCall0(function));
+		if (getExtensionOfObject(ProcedureRelationId, function) != get_extension_oid("pg_haops", false))
+			elog(ERROR, "function haops_internal.message_catalog() does not belong to the extension pg_haops");
+		catalog = keep_catalog(OidFunctionCall0(function));
 		xmin = HeapTupleHeaderGetRawXmin(tuple->t_data);
 		tid = tuple->t_self;
 	}
@@ -153,18 +109,9 @@ choose_language(const Formatter *formatter, JsonbContainer *texts)
 static const char *
 find_format(const Formatter *formatter, const char *code)
 {
-	if (formatter->catalog != NULL)
-	{
-		const JsonbValue *entry = get_key(&formatter->catalog->root, code);
+	const JsonbValue *entry = get_key(&formatter->catalog->root, code);
 
-		return entry != NULL ? choose_language(formatter, entry->val.binary.data) : NULL;
-	}
-	for (size_t i = 0; i < lengthof(wording_1_0); i++)
-	{
-		if (strcmp(wording_1_0[i][0], code) == 0)
-			return wording_1_0[i][1];
-	}
-	return NULL;
+	return entry != NULL ? choose_language(formatter, entry->val.binary.data) : NULL;
 }
 
 /* ---- Formatting ---- */
@@ -268,18 +215,6 @@ char *
 ha_msg_english(const char *message)
 {
 	return format_message(DirectFunctionCall1(jsonb_in, CStringGetDatum(message)), false);
-}
-
-bool
-ha_msg_has_catalog(void)
-{
-	return ha_catalog_is_embedded || get_catalog() != NULL;
-}
-
-const char *
-ha_msg_code(const char *code)
-{
-	return ha_msg_has_catalog() ? code : ha_msg_english(ha_msg(code, NULL, NULL));
 }
 
 /* ---- Building ---- */

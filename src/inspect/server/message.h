@@ -13,10 +13,4 @@ extern char *ha_msg(const char *code, const char *first, const char *second);
 
 extern char *ha_msg_english(const char *message);
 
-/* False until the extension is updated from 1.0, whose views expect English text from the C functions. */
-extern bool ha_msg_has_catalog(void);
-
-/* The code of a message without arguments; its English text if there is no catalog. */
-extern const char *ha_msg_code(const char *code);
-
 #endif

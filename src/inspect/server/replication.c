@@ -18,10 +18,11 @@
 #include "fence/server/holders.h"
 #include "replication/server/lagring.h"
 #include "replication/server/standby.h"
+#include "runtime/server/sql_function.h"
 #include "utils/guc.h"
 
-PG_FUNCTION_INFO_V1(ha_api_replication_lag);
-PG_FUNCTION_INFO_V1(ha_api_wal_rate);
+HA_SQL_FUNCTION(ha_api_replication_lag);
+HA_SQL_FUNCTION(ha_api_wal_rate);
 
 #define RATE_WINDOW_US (300 * 1000 * HA_US_PER_MS)
 #define RATE_STALE_US (60 * 1000 * HA_US_PER_MS)
@@ -72,11 +73,9 @@ add_note(Line *line, const char *code)
 static const char *
 note_of(const Line *line)
 {
-	const char *list = psprintf("[\"; \"%s]", line->note.data);
-
 	if (line->note.len == 0)
 		return NULL;
-	return ha_msg_has_catalog() ? list : ha_msg_english(list);
+	return psprintf("[\"; \"%s]", line->note.data);
 }
 
 /* What is not known, and why. */

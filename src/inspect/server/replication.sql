@@ -15,7 +15,7 @@ COMMENT ON FUNCTION haops_internal.replication_lag_rows() IS 'source of haops.re
 CREATE VIEW haops.replication_lag AS
 	SELECT standby, state, lag_bytes, lag, flush_lag_bytes, upstream, upstream_lag_bytes, flush_lsn, replay_lsn,
 		primary_lsn, timeline, primary_timeline, last_seen, slot, pid, this_server,
-		haops_internal.format_message(note::jsonb) AS note, last_seen AS heard
+		haops_internal.format_message(note::jsonb) AS note
 	FROM haops_internal.replication_lag_rows();
 COMMENT ON VIEW haops.replication_lag IS 'how far each standby is behind the primary, in bytes and in time';
 COMMENT ON COLUMN haops.replication_lag.standby IS
@@ -47,7 +47,6 @@ COMMENT ON COLUMN haops.replication_lag.pid IS
 	'process ID of the WAL sender; in this server''s own row, of the WAL receiver';
 COMMENT ON COLUMN haops.replication_lag.this_server IS 'whether the standby is the server you are connected to';
 COMMENT ON COLUMN haops.replication_lag.note IS 'explanation of the state, or why a value is not known';
-COMMENT ON COLUMN haops.replication_lag.heard IS 'deprecated name of last_seen';
 
 -- ---- Slots ----
 

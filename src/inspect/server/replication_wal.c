@@ -12,6 +12,7 @@
 #include "funcapi.h"
 #include "replication/walreceiver.h"
 #include "replication/server/slot_record.h"
+#include "runtime/server/sql_function.h"
 #include "storage/fd.h"
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
@@ -19,8 +20,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-PG_FUNCTION_INFO_V1(ha_api_archive_files);
-PG_FUNCTION_INFO_V1(ha_api_slot_is_copied);
+HA_SQL_FUNCTION(ha_api_archive_files);
+HA_SQL_FUNCTION(ha_api_slot_is_copied);
 
 #define STATUS_DIRECTORY XLOGDIR "/archive_status"
 #define NAMES_MAX 1000000

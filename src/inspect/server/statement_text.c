@@ -4,10 +4,11 @@
 #include "runtime/server/compat.h"
 
 #include "mb/pg_wchar.h"
+#include "runtime/server/sql_function.h"
 #include "utils/builtins.h"
 
-PG_FUNCTION_INFO_V1(ha_api_printable);
-PG_FUNCTION_INFO_V1(ha_api_briefly);
+HA_SQL_FUNCTION(ha_api_printable);
+HA_SQL_FUNCTION(ha_api_briefly);
 
 /* These characters control a terminal, or turn the direction of writing. */
 static bool

@@ -8,9 +8,10 @@
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "runtime/server/sql_function.h"
 #include "utils/builtins.h"
 
-PG_FUNCTION_INFO_V1(ha_api_statement_rows);
+HA_SQL_FUNCTION(ha_api_statement_rows);
 
 static void
 put_json(TupleTableSlot *slot, void *fcinfo)
@@ -22,13 +23,12 @@ put_json(TupleTableSlot *slot, void *fcinfo)
 	ha_row_put(fcinfo, &row);
 }
 
-/* pg_stat_statements(texts), or, for version 1.0, without an argument pg_stat_statements_info(). */
+/* The rows of pg_stat_statements(texts). */
 Datum
 ha_api_statement_rows(PG_FUNCTION_ARGS)
 {
-	Const *texts = PG_NARGS() > 0 ? (Const *) makeBoolConst(PG_GETARG_BOOL(0), false) : NULL;
-	const char *name = texts != NULL ? "pg_stat_statements" : "pg_stat_statements_info";
-	Oid function = ha_extension_function("pg_stat_statements", name, PG_NARGS());
+	Const *texts = (Const *) makeBoolConst(PG_GETARG_BOOL(0), false);
+	Oid function = ha_extension_function("pg_stat_statements", "pg_stat_statements", 1);
 
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	if (OidIsValid(function))

@@ -13,10 +13,11 @@
 #include "inspect/server/sizes.h"
 #include "catalog/pg_index.h"
 #include "funcapi.h"
+#include "runtime/server/sql_function.h"
 #include "inspect/server/tables.h"
 #include "utils/hsearch.h"
 
-PG_FUNCTION_INFO_V1(ha_api_table_sizes);
+HA_SQL_FUNCTION(ha_api_table_sizes);
 
 /* A relation, and what its indexes take. */
 typedef struct TableEntry

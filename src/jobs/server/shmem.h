@@ -47,9 +47,8 @@ typedef enum HaDatabaseState
 {
 	HA_DATABASE_NOT_CHECKED,
 	HA_DATABASE_NO_EXTENSION,
-	HA_DATABASE_VERSION_1_0,
-	HA_DATABASE_VERSION_1_1,
-	HA_DATABASE_VERSION_1_2 /* or a later one */
+	HA_DATABASE_TOO_OLD, /* its objects cannot be used until they are updated */
+	HA_DATABASE_INSTALLED
 } HaDatabaseState;
 
 typedef struct HaDatabase

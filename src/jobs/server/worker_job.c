@@ -78,16 +78,25 @@ run_request(HaJob *job, const char *database)
 	PG_END_TRY();
 }
 
+static HaDatabaseState
+state_of_extension(void)
+{
+	HaCatalogAge age = ha_catalog_age();
+
+	if (age == HA_CATALOG_ABSENT)
+		return HA_DATABASE_NO_EXTENSION;
+	if (age == HA_CATALOG_TOO_OLD)
+		return HA_DATABASE_TOO_OLD;
+	return HA_DATABASE_INSTALLED;
+}
+
 static void
 check_database(HaJob *job, Name name)
 {
 	StartTransactionCommand();
 	*name = ha_job_settle_in();
-	job->state = ha_catalog_version() == NULL ? HA_DATABASE_NO_EXTENSION :
-		ha_catalog_is_older_than("1.1")		  ? HA_DATABASE_VERSION_1_0 :
-		ha_catalog_is_older_than("1.2")		  ? HA_DATABASE_VERSION_1_1 :
-												HA_DATABASE_VERSION_1_2;
-	job->needs_update = ha_catalog_is_older_than(HA_VERSION);
+	job->state = state_of_extension();
+	job->needs_update = ha_catalog_needs_update();
 	CommitTransactionCommand();
 }
 

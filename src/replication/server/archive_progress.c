@@ -23,6 +23,7 @@
 #include "common/clock.h"
 #include "postmaster/interrupt.h"
 #include "member/local.h"
+#include "runtime/server/sql_function.h"
 
 #define RECORD_HEAD "pg_haops archive 1"
 #define STATE_FILE "archive_progress"
@@ -33,7 +34,7 @@
 #define SPARE_SEGMENTS 16
 #define SLOW_COMMAND_US (500 * HA_US_PER_MS)
 
-PG_FUNCTION_INFO_V1(ha_api_archive_progress);
+HA_SQL_FUNCTION(ha_api_archive_progress);
 
 static HaArchiveProgress *
 lock(void)

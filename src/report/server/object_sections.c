@@ -10,6 +10,7 @@
 #include "funcapi.h"
 #include "runtime/server/embedded/embedded.h"
 #include "runtime/server/row.h"
+#include "runtime/server/sql_function.h"
 #include "runtime/server/words.h"
 #include "utils/resowner.h"
 
@@ -17,7 +18,7 @@
 #define ROWS "SELECT coalesce(json_agg(r), '[]') FROM (SELECT * FROM (%s) q LIMIT 200) r"
 #define ERROR_SIZE 300
 
-PG_FUNCTION_INFO_V1(ha_api_report_object_results);
+HA_SQL_FUNCTION(ha_api_report_object_results);
 
 /* These sections use only the last of the seven parameters. */
 static const char *

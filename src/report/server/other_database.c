@@ -13,6 +13,7 @@
 #include "libpq/pqformat.h"
 #include "miscadmin.h"
 #include "runtime/server/embedded/embedded.h"
+#include "runtime/server/sql_function.h"
 #include "runtime/server/words.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -30,7 +31,7 @@ static const struct
 	{"merge", "SELECT haops_internal.report_merge($1 -> 'parts', $1 -> 'previous', ($1 ->> 'zh')::boolean)"},
 };
 
-PG_FUNCTION_INFO_V1(ha_api_report_in);
+HA_SQL_FUNCTION(ha_api_report_in);
 extern PGDLLEXPORT void ha_report_step_job(StringInfo request, StringInfo reply);
 
 /* ---- In the other database ---- */

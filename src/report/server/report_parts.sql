@@ -8,8 +8,8 @@
 -- events and alerts, by default since a report has told them; $6: start of the period of the history; $7: the result of
 -- report_statements(); $8: the start that was asked for, or NULL; $9: the sections that the last report has kept.
 --
--- `previous` is what the last report has kept of itself, see report.sql. The program adds the object "request", which
--- a 1.0 catalog ignores: "from" and "to"; "scope": "all" if other databases will be asked, and "objects" in those;
+-- `previous` is what the last report has kept of itself, see report.sql. The program adds the object "request", with
+-- "from" and "to"; "scope": "all" if other databases will be asked, and "objects" in those;
 -- there also "statements", as the main database has chosen them. "only" names the one other database that is wanted.
 --
 -- A part has its texts in both languages, not codes: the database that merges the parts may have another version.

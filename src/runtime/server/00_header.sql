@@ -17,7 +17,6 @@ BEGIN
 		RAISE 'cannot install or update pg_haops with standard_conforming_strings = off' USING HINT =
 			'Run SET standard_conforming_strings = on in this session.';
 	END IF;
-	-- A newer library is accepted, because an update over several versions runs the scripts of the earlier ones.
 	IF EXISTS (SELECT FROM pg_settings WHERE name = 'pg_haops.state_directory')
 		AND string_to_array(coalesce(current_setting('pg_haops.version', true), '1.0'), '.')::integer[]
 			< string_to_array('@VERSION@', '.')::integer[]

@@ -7,11 +7,8 @@
 
 #include "access/genam.h"
 #include "access/table.h"
-#include "catalog/dependency.h"
-#include "catalog/namespace.h"
 #include "catalog/pg_extension.h"
-#include "catalog/pg_namespace.h"
-#include "commands/extension.h"
+#include "pgtools/schema.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
@@ -50,12 +47,38 @@ ha_catalog_version(void)
 	return version;
 }
 
-bool
-ha_catalog_is_older_than(const char *other)
+HaCatalogAge
+ha_catalog_age(void)
 {
 	const char *version = ha_catalog_version();
 
-	return version != NULL && strverscmp(version, other) < 0;
+	if (version == NULL)
+		return HA_CATALOG_ABSENT;
+	if (strcmp(version, HA_VERSION) == 0)
+		return HA_CATALOG_CURRENT;
+	if (strcmp(version, HA_LAST_VERSION) == 0)
+		return HA_CATALOG_LAST_RELEASE;
+	if (strverscmp(version, HA_VERSION) < 0)
+		return HA_CATALOG_TOO_OLD;
+	return HA_CATALOG_TOO_NEW;
+}
+
+bool
+ha_catalog_needs_update(void)
+{
+	HaCatalogAge age = ha_catalog_age();
+
+	return age == HA_CATALOG_TOO_OLD || age == HA_CATALOG_LAST_RELEASE;
+}
+
+/* Workers pass on only the message, so it names the command. */
+void
+ha_catalog_refuse_too_old(void)
+{
+	if (ha_catalog_age() == HA_CATALOG_TOO_OLD)
+		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg(HA_SCHEMA_TOO_OLD),
+				errdetail("This database has version %s, and the server runs %s.", ha_catalog_version(), HA_VERSION),
+				errhint("That command runs ALTER EXTENSION pg_haops UPDATE in every database."));
 }
 
 void
@@ -65,15 +88,9 @@ ha_catalog_require_supported(void)
 
 	if (version == NULL || strcmp(version, HA_VERSION) == 0)
 		return;
-	if (strverscmp(version, HA_VERSION) > 0)
+	ha_catalog_refuse_too_old();
+	if (ha_catalog_age() == HA_CATALOG_TOO_NEW)
 		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("extension pg_haops has version %s, but this server runs pg_haops %s", version, HA_VERSION),
 				errhint("Install pg_haops %s on this machine and restart the server.", version));
-
-	/* Both releases call themselves 1.0. Workers pass on only the message, so it names the command. */
-	if (getExtensionOfObject(NamespaceRelationId, get_namespace_oid("haops_internal", true)) !=
-		get_extension_oid("pg_haops", false))
-		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("extension pg_haops is outdated: run ALTER EXTENSION pg_haops UPDATE"),
-				errhint("\"pg_haops upgrade\" does that in every database."));
 }

@@ -1,7 +1,8 @@
 /*
  * catalog_version.h: which version of the extension's SQL objects the current database has.
  *
- * The library is upgraded first, so it must cope with older ones. All of this needs a transaction.
+ * The library is upgraded first, so it also serves the objects of the last release. It refuses older ones until they
+ * are updated. All of this needs a transaction.
  */
 #ifndef HA_RUNTIME_SERVER_CATALOG_VERSION_H
 #define HA_RUNTIME_SERVER_CATALOG_VERSION_H
@@ -17,10 +18,20 @@ extern Datum (*ha_catalog_embedded_value)(const char *function);
 /* NULL if the extension is not installed, or is ignored. */
 extern char *ha_catalog_version(void);
 
-/* False if the extension is not installed. Code that needs an object names the version that introduced it. */
-extern bool ha_catalog_is_older_than(const char *other);
+typedef enum HaCatalogAge
+{
+	HA_CATALOG_ABSENT, /* or ignored */
+	HA_CATALOG_TOO_OLD,
+	HA_CATALOG_LAST_RELEASE,
+	HA_CATALOG_CURRENT,
+	HA_CATALOG_TOO_NEW
+} HaCatalogAge;
 
-/* Raises an error that names the remedy if the objects are of the first 1.0 release, or newer than the library. */
+extern HaCatalogAge ha_catalog_age(void);
+extern bool ha_catalog_needs_update(void);
+
+/* These raise an error that names the remedy. The second also refuses objects that are newer than the library. */
+extern void ha_catalog_refuse_too_old(void);
 extern void ha_catalog_require_supported(void);
 
 /* A copy of our row of pg_extension; NULL if there is none. */

@@ -18,6 +18,7 @@
 #include "funcapi.h"
 #include "runtime/server/guc.h"
 #include "runtime/server/row.h"
+#include "runtime/server/sql_function.h"
 #include "runtime/server/workers.h"
 #include "storage/ipc.h"
 #include "utils/timestamp.h"
@@ -32,8 +33,8 @@
 #define REPORT_AGAIN_US (INT64CONST(86400000) * HA_US_PER_MS)
 #define HANDLER_STACK_BYTES ((size_t) 128 * 1024)
 
-PG_FUNCTION_INFO_V1(ha_api_crashed_tasks);
-PG_FUNCTION_INFO_V1(ha_api_retry_monitoring);
+HA_SQL_FUNCTION(ha_api_crashed_tasks);
+HA_SQL_FUNCTION(ha_api_retry_monitoring);
 
 typedef struct Task
 {

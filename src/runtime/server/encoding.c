@@ -12,11 +12,12 @@
 #include "catalog/pg_namespace.h"
 #include "common/string.h"
 #include "mb/pg_wchar.h"
+#include "runtime/server/sql_function.h"
 #include "utils/builtins.h"
 #include "utils/syscache.h"
 
-PG_FUNCTION_INFO_V1(ha_api_readable);
-PG_FUNCTION_INFO_V1(ha_api_from_utf8);
+HA_SQL_FUNCTION(ha_api_readable);
+HA_SQL_FUNCTION(ha_api_from_utf8);
 
 /* Puts a question mark for each byte that is invalid, or has no equivalent in the other encoding. Returns that form. */
 static char *

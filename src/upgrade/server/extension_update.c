@@ -6,7 +6,6 @@
 #include "upgrade/server/extension_update.h"
 
 #include "access/xact.h"
-#include "commands/extension.h"
 #include "common/fault.h"
 #include "executor/spi.h"
 #include "pgtools/schema.h"
@@ -43,38 +42,6 @@ execute(const char *statement)
 	if (SPI_execute(statement, false, 0) < 0)
 		elog(ERROR, "could not execute \"%s\"", statement);
 	SPI_finish();
-}
-
-/* ---- For the update script ---- */
-
-PG_FUNCTION_INFO_V1(ha_api_update_run_as);
-
-/* haops_update.run_as(oid, text): runs a statement of the DBA's, which must not be recorded as the extension's. */
-Datum
-ha_api_update_run_as(PG_FUNCTION_ARGS)
-{
-	Oid user;
-	int context;
-	int guc_level;
-
-	if (!creating_extension || !superuser())
-		elog(ERROR, "only the update script of pg_haops can call this function");
-	GetUserIdAndSecContext(&user, &context);
-	SetUserIdAndSecContext(PG_GETARG_OID(0), context | SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
-	guc_level = NewGUCNestLevel();
-	creating_extension = false;
-	PG_TRY();
-	{
-		execute(text_to_cstring(PG_GETARG_TEXT_PP(1)));
-	}
-	PG_FINALLY();
-	{
-		creating_extension = true;
-	}
-	PG_END_TRY();
-	AtEOXact_GUC(false, guc_level);
-	SetUserIdAndSecContext(user, context);
-	PG_RETURN_VOID();
 }
 
 /* ---- The worker ---- */
@@ -128,7 +95,7 @@ ha_extension_update_main(Datum arg)
 	strlcpy(own_job->version, version != NULL ? version : "", sizeof(own_job->version));
 	if (own_job->install)
 		execute(HA_SCHEMA_INSTALL_SQL);
-	else if (own_job->update && ha_catalog_is_older_than(HA_VERSION))
+	else if (own_job->update && ha_catalog_needs_update())
 		execute(HA_SCHEMA_UPDATE_SQL);
 	PopActiveSnapshot();
 	CommitTransactionCommand();

@@ -11,11 +11,12 @@
 #include "executor/spi.h"
 #include "inspect/server/history/writer.h"
 #include "runtime/server/encoding.h"
+#include "runtime/server/sql_function.h"
 #include "utils/builtins.h"
 
 #define FETCH_ROWS 1000
 
-PG_FUNCTION_INFO_V1(ha_api_history_import);
+HA_SQL_FUNCTION(ha_api_history_import);
 
 typedef struct Import
 {

@@ -42,23 +42,28 @@ COMMENT ON FUNCTION haops_internal.rule_merge(haops.alert_rule, haops.alert_rule
 'a default rule of an earlier release with the new definition of each unchanged part, unless its query was changed';
 
 -- A dump does not name its release. The newest one that had this query is assumed, which at worst keeps an old default.
-CREATE FUNCTION haops_internal.legacy_rule_restored() RETURNS trigger
+CREATE FUNCTION haops_internal.default_rule_restored() RETURNS trigger
 LANGUAGE plpgsql VOLATILE PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 BEGIN
+	IF NOT EXISTS (SELECT FROM haops.alert_rule r WHERE r.name = NEW.name) THEN
+		NEW.is_default := false;
+		RETURN NEW;
+	END IF;
 	RETURN coalesce((SELECT haops_internal.rule_merge(NEW, r, e.version)
-		FROM ONLY haops.alert_rule r JOIN haops_internal.released_rule e USING (name), haops_internal.rule_parts(NEW) p
+		FROM haops.alert_rule r JOIN haops_internal.released_rule e USING (name), haops_internal.rule_parts(NEW) p
 		WHERE r.name = NEW.name AND r.is_default AND r.changed_at IS NULL AND r.query <> NEW.query
 			AND p.number = 1 AND p.hash = left(e.hashes, 6)
 		ORDER BY string_to_array(e.version, '.')::integer[] DESC LIMIT 1), NEW);
 END
 $$;
-COMMENT ON FUNCTION haops_internal.legacy_rule_restored() IS
-'updates a changed default rule from a dump of an earlier release';
-CREATE TRIGGER legacy_restored BEFORE INSERT ON haops.alert_rule
+COMMENT ON FUNCTION haops_internal.default_rule_restored() IS
+'updates a changed default rule from a dump of an earlier release; one that has no successor becomes the user''s own';
+-- Triggers fire in the order of their names, and this one must precede "written".
+CREATE TRIGGER restored BEFORE INSERT ON haops.alert_rule
 FOR EACH ROW WHEN (NEW.is_default AND NEW.changed_at IS NOT NULL)
-EXECUTE FUNCTION haops_internal.legacy_rule_restored();
+EXECUTE FUNCTION haops_internal.default_rule_restored();
 
 GRANT SELECT ON haops_internal.released_rule TO haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.rule_parts, haops_internal.rule_merge TO haops_operator;

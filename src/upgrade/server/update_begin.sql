@@ -2,7 +2,8 @@
 --
 -- The update runs the install script again, as update.sed rewrites it: functions, views and triggers are replaced in
 -- place, missing tables and event triggers are created, and the default rules go into haops_update.default_rule. What
--- that cannot do, such as a new column of a table or another result type, needs a statement in update_changes.sql.
+-- that cannot do, such as a new column of a table or another result type, needs a step in update_changes.sql. The steps
+-- of the releases between the old version and this one come first, from src/upgrade/released.
 
 CREATE SCHEMA haops_update;
 
@@ -16,6 +17,9 @@ WHERE r.rolsuper AND r.rolname <> current_user;
 
 CREATE FUNCTION haops_update.run_as(role oid, statement text) RETURNS void
 LANGUAGE c STRICT AS 'MODULE_PATHNAME', 'ha_api_update_run_as';
+
+-- A step that needs the new objects defines a procedure, and names it here. update_end.sql calls these in order.
+CREATE UNLOGGED TABLE haops_update.later_step (place integer GENERATED ALWAYS AS IDENTITY, name regproc);
 
 -- OFFSET 0 forces index lookups: the catalog's statistics know nothing of what this script creates.
 CREATE VIEW haops_update.object AS

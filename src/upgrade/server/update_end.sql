@@ -1,6 +1,18 @@
--- update_end.sql: repeats the DBA's privileges and options, and removes what only the update needs.
+-- update_end.sql: runs the later steps, restores what the DBA has set, and removes what only the update needs.
 
+DO $$
+DECLARE
+	step pg_catalog.regproc;
+BEGIN
+	FOR step IN SELECT name FROM haops_update.later_step ORDER BY place LOOP
+		EXECUTE format('CALL %s()', step);
+	END LOOP;
+END
+$$;
+
+-- The owners of the user's views need their privileges, so those come first.
 CALL haops_update.restore_privileges();
+CALL haops_update.drop_old_objects();
 
 SELECT haops_update.run_as(relowner, format('ALTER TABLE %s SET (%s)', s.identity, array_to_string(s.reloptions, ', ')))
 FROM haops_update.relation_option s JOIN pg_class c ON c.oid = to_regclass(s.identity) WHERE s.reloptions IS NOT NULL;

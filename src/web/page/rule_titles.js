@@ -7,7 +7,6 @@
 window.RULE_TITLES = new Map([
 	['archive_failing', { en: 'WAL archiving is failing', zh: 'WAL 归档失败' }],
 	['archive_hole', { en: 'Some WAL could not be archived', zh: '部分 WAL 未能归档' }],
-	['archive_slow', { en: 'WAL archiving is slow', zh: 'WAL 归档缓慢' }],
 	['archive_unreadable', { en: 'A WAL file is missing from the archive', zh: '归档中缺少 WAL 文件' }],
 	['backup_bad_pages', { en: 'The database has damaged pages', zh: '数据库有损坏的页' }],
 	['backup_damaged', { en: 'A backup cannot be restored', zh: '有备份无法恢复' }],
@@ -18,7 +17,6 @@ window.RULE_TITLES = new Map([
 	['backup_server_behind', { en: 'The backup server is behind', zh: '备份服务器落后' }],
 	['backup_server_silent', { en: 'The backup server does not report', zh: '备份服务器没有上报' }],
 	['backup_server_stalled', { en: 'The backup server has stalled', zh: '备份服务器已停滞' }],
-	['blocks_many', { en: 'A session blocks many others', zh: '有会话阻塞了大量其他会话' }],
 	['cache_hit', { en: 'The cache hit ratio is low', zh: '缓存命中率低' }],
 	['channel_failing', { en: 'Messages are not being delivered', zh: '消息未能送达' }],
 	['channel_unusable', { en: 'The file of a channel has an error', zh: '通知渠道的文件有错误' }],
@@ -78,6 +76,5 @@ window.RULE_TITLES = new Map([
 	['table_bloat', { en: 'A table is bloated', zh: '有表膨胀' }],
 	['temp_bytes', { en: 'Many temporary files are written', zh: '写入了大量临时文件' }],
 	['volume_lost', { en: 'The volume of a tablespace is empty or out of date', zh: '表空间所在的卷为空或已过期' }],
-	['witness_down', { en: 'A witness is down', zh: '有见证节点宕机' }],
 	['xid_age', { en: 'Transaction IDs are running out', zh: '事务 ID 即将耗尽' }],
 ]);

@@ -9,12 +9,12 @@
 #define US_PER_S (1000 * HA_US_PER_MS)
 
 void
-ha_sampling_query(const HaSampling *sampling, int major, bool with_statements, HaText *text)
+ha_sampling_query(const HaSampling *sampling, int major, HaText *text)
 {
 	for (const HaColumn *column = sampling->column; column->name != NULL; column++)
 	{
 		bool number = column->kind != HA_COLUMN_LABEL && column->kind < HA_COLUMN_PAGE;
-		bool wrapped = with_statements && column->kind == HA_COLUMN_WORDS;
+		bool wrapped = column->kind == HA_COLUMN_WORDS;
 
 		ha_text_add(text, column == sampling->column ? "SELECT (" : ", (");
 		ha_text_add(text, wrapped ? "haops_internal.with_statements((" : "");

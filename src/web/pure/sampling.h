@@ -73,11 +73,8 @@ extern const HaSampling ha_sampling[HA_SAMPLE_COUNT];
 
 #define HA_SAMPLING_QUERY_SIZE 8192
 
-/*
- * Needs the rights of pg_monitor, and the search path pg_catalog. Waits for no lock on a user's table. Only a catalog
- * of version 1.2 or later can put statements into words; `with_statements` says that it is one.
- */
-extern void ha_sampling_query(const HaSampling *sampling, int major, bool with_statements, HaText *text);
+/* Needs the rights of pg_monitor, and the search path pg_catalog. Waits for no lock on a user's table. */
+extern void ha_sampling_query(const HaSampling *sampling, int major, HaText *text);
 
 extern uint32_t ha_sampling_columns(HaSampleId id);
 

@@ -199,22 +199,22 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 		  "SELECT to_jsonb(e) ->> 'summary_zh' FROM haops_internal.alert e WHERE e.alert_id = a.alert_id"),
 	WORDS("description_zh",
 		 "CASE WHEN current_setting('pg_haops.language') = 'zh' THEN a.description ELSE coalesce("
-		 "(SELECT coalesce(r.description_zh, r.description) FROM ONLY haops.alert_rule r"
+		 "(SELECT coalesce(r.description_zh, r.description) FROM haops.alert_rule r"
 		 " WHERE r.name = a.rule AND coalesce(r.description_zh, r.description) !~ '[{}]'),"
 		 " (SELECT n.content #>> '{zh,description}' FROM haops.alert_notification n"
 		 " WHERE n.alert_id = a.alert_id ORDER BY n.transition DESC LIMIT 1)) END")),
 	"haops.alerts a WHERE fired_at IS NOT NULL AND suppressed_by IS NULL"
 	" ORDER BY severity <> 'critical', severity <> 'warning', starts_at LIMIT 20", NULL},
 
-/* Pending alerts too. to_jsonb() reads the columns that the 1.0 catalog lacks. */
+/* Pending alerts too. */
 [HA_SAMPLE_FINDINGS] = {"findings", 5, COLUMNS(
 	PAGE("id", "alert_id"), PAGE("level", "severity"), PAGE("database", "labels ->> 'database'"), PAGE("rule", "rule"),
-	WORDS("summary", "coalesce(to_jsonb(a) ->> 'summary_en', summary)"),
-	WORDS("summary_zh", "coalesce(to_jsonb(a) ->> 'summary_zh', summary)"),
+	WORDS("summary", "coalesce(summary_en, summary)"),
+	WORDS("summary_zh", "coalesce(summary_zh, summary)"),
 	PAGE("since", "extract(epoch FROM starts_at)"), PAGE("fired", "fired_at IS NOT NULL")),
 	"haops_internal.alert a WHERE ended_at IS NULL AND suppressed_by IS NULL AND severity <> 'info'"
 	" AND (fired_at IS NOT NULL OR unknown_since IS NULL) AND (rule IN ('subscription_failing', 'collation_version')"
-	" OR rule IN (SELECT name FROM ONLY haops.alert_rule r WHERE to_jsonb(r) ->> 'databases' IS NOT NULL))"
+	" OR rule IN (SELECT name FROM haops.alert_rule r WHERE r.databases IS NOT NULL))"
 	" ORDER BY severity <> 'critical', starts_at LIMIT 50", NULL},
 
 [HA_SAMPLE_WATCHED] = {"watched", 2, COLUMNS(

@@ -14,7 +14,6 @@
 #include "mb/pg_wchar.h"
 #include "pgtools/schema.h"
 #include "replication/server/lagring.h"
-#include "runtime/server/catalog_version.h"
 #include "runtime/server/encoding.h"
 #include "runtime/server/monitor_query.h"
 #include "utils/lsyscache.h" /* get_database_name(), since 19 */
@@ -39,16 +38,6 @@ static const char *
 text_of(SPIPlanPtr plan)
 {
 	return ((const CachedPlanSource *) linitial(SPI_plan_get_plan_sources(plan)))->query_string;
-}
-
-static bool
-has_words(const HaSampling *sampling)
-{
-	const HaColumn *column = sampling->column;
-
-	while (column->name != NULL && column->kind != HA_COLUMN_WORDS)
-		column++;
-	return column->name != NULL;
 }
 
 static void
@@ -96,8 +85,7 @@ ha_sheet_query(HaSampleId id, int top, SPIPlanPtr *plan, HaSheet *sheet)
 	ha_monitor_begin();
 	enable_timeout_after(STATEMENT_TIMEOUT, LIMIT_MS);
 	PushActiveSnapshot(GetTransactionSnapshot());
-	ha_sampling_query(&ha_sampling[id], PG_MAJORVERSION_NUM,
-					  has_words(&ha_sampling[id]) && !ha_catalog_is_older_than("1.2"), &query);
+	ha_sampling_query(&ha_sampling[id], PG_MAJORVERSION_NUM, &query);
 	ours = ha_schema_is_used(query.bytes);
 	if (ours && !OidIsValid(get_extension_oid("pg_haops", true)))
 		ha_sheet_begin(sheet, 1);

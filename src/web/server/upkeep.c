@@ -179,7 +179,7 @@ ha_upkeep_job(StringInfo request, StringInfo reply)
 	for (size_t i = 0; i < lengthof(kinds); i++)
 		queries[i] = psprintf(FINDINGS_SQL, kinds[i].name, kinds[i].query);
 	MemoryContextSwitchTo(caller);
-	if (ha_jobs_shmem->job.state < HA_DATABASE_VERSION_1_2)
+	if (ha_jobs_shmem->job.state != HA_DATABASE_INSTALLED)
 		ha_embedded_begin();
 	ha_rights_begin(InvalidOid, NULL);
 	for (size_t i = 0; wanted[FINDINGS] && errors[FINDINGS] == NULL && i < lengthof(kinds); i++)

@@ -28,7 +28,7 @@ $server->sql('n1', "UPDATE haops.alert_rule SET threshold = 123 WHERE name = 'id
 	INSERT INTO haops.alert_rule (name, query, comparison, threshold, summary)
 		VALUES ('own', 'SELECT count(*) AS value FROM public.orders', '>', 2, 'ours');
 	SELECT haops.silence('1 hour', 'maintenance', '{\"rule\": \"own\"}')");
-is($server->sql('n1', "SELECT count(*) FROM ONLY haops.alert_rule
+is($server->sql('n1', "SELECT count(*) FROM haops.alert_rule
 	WHERE threshold = 123 OR NOT enabled AND name = 'cache_hit'"), '2', 'two defaults are changed');
 $server->sql('n1', "CREATE TABLE jobs (x int); GRANT SELECT ON jobs TO haops_alerts;
 	INSERT INTO haops.alert_rule (name, query) VALUES ('stale', 'SELECT x FROM public.jobs'); DROP TABLE jobs");

@@ -7,16 +7,28 @@ use HaRelease;
 use Test::More;
 
 my $server = HaRelease->plain(options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\n"
-	  . "pg_haops.monitor = off\njit = off\npg_haops.promise = 8s\npg_haops.election_timeout = 3s\npg_haops.beat = 1s");
+	  . "pg_haops.monitor = off\njit = off");
 my $update = 'ALTER EXTENSION pg_haops UPDATE';
 
 sub database
 {
-	my ($name, $version) = @_;
+	my ($name, $release) = @_;
 
 	$server->sql('n1', "CREATE DATABASE $name");
 	my $session = $server->session('n1', dbname => $name);
-	$session->do("SET client_min_messages = error; CREATE EXTENSION pg_haops $version");
+	$session->do('SET client_min_messages = error');
+	if ($release)
+	{
+		$server->create_catalog('n1', $session, @$release);
+	}
+	else
+	{
+		$session->do('CREATE EXTENSION pg_haops');
+	}
+
+	# The library checks the catalog once in a session.
+	$session = $server->session('n1', dbname => $name);
+	$session->do('SET client_min_messages = error');
 	return $session;
 }
 
@@ -51,6 +63,20 @@ sub errors
 	  "relation_bloat('pg_class')", "statement_activity('1 h')";
 }
 
+# Each function in C is called with nulls, which most of them would not survive.
+sub calls_of_c_functions
+{
+	my ($session) = @_;
+	my @calls = split /\n/, $session->do(q{
+		SELECT format('ALTER FUNCTION %s CALLED ON NULL INPUT; SELECT %s.%I(%s)', oid::regprocedure,
+			pronamespace::regnamespace, proname, (SELECT string_agg('NULL::' || replace(type::regtype::text, '"any"',
+				'text'), ', ') FROM unnest(proargtypes) type))
+		FROM pg_proc WHERE probin = '$libdir/pg_haops'});
+
+	die "the catalog has too few functions in C\n" if @calls < 30;
+	return map { "$_: " . $session->error("BEGIN; $_; ROLLBACK") . $session->error('ROLLBACK') } @calls;
+}
+
 sub readable
 {
 	my ($session) = @_;
@@ -69,25 +95,22 @@ sub store_samples
 	my $old_costs = "SELECT s.user, calls, total_ms, rows, blocks_hit, blocks_read, blocks_dirtied, temp_blocks,
 		wal_bytes, query FROM haops.statement_activity('3 days') s WHERE queryid = -7";
 
-	$db->do("SELECT $internal.health_take(), $internal.statement_take();
-		INSERT INTO $internal.statement_text VALUES (-7, now(), 'TABLE old');
+	$db->do("INSERT INTO $internal.statement_text VALUES (-7, now(), 'TABLE old');
 		INSERT INTO $internal.statement_sample SELECT at, at - interval '1 min', 10, true, -7, false, 2, 3, 4, 5, 6, 7,
 			8, 9, 10 FROM generate_series(now() - '2 days'::interval, now() - '1 day'::interval, '4 h') at;
 		INSERT INTO $internal.health_sample SELECT now() - interval '$day' + i * interval '1 min', 1, 'epoch', NULL,
 			0, 0, 0, 0, 0, 100 * i, 0 FROM generate_series(1, 3) i");
-	my $samples = $db->do($old_costs);
 	return sub
 	{
-		is($db->do($old_costs), $samples || 'some', 'and samples of statements');
+		is($db->do($old_costs), 'postgres|14|63|21|42|49|56|63|70|TABLE old', 'and samples of statements');
 		is($db->do("SELECT sum(commits) FROM haops_internal.commit_history(now() - interval '$day 1 h',
 			now() - interval '$day -1 h', '1 h')"), 200, 'and of databases');
 	};
 }
 
-is($server->sql('n1', 'SHOW pg_haops.promise; SHOW pg_haops.heartbeat_interval'), "3s\n1s", 'old names of settings');
 $server->sql('n1', 'CREATE ROLE other SUPERUSER; CREATE ROLE app; CREATE ROLE guest; CREATE ROLE reader');
 $server->sql('n1', 'GRANT pg_read_all_data TO reader');
-my $fresh = catalog('fresh', database('fresh', ''));
+my $fresh = catalog('fresh', database('fresh'));
 cmp_ok(scalar @$fresh, '>', 2000, 'the description of a catalog is complete');
 
 # A database's owner can set these for everybody who connects.
@@ -105,8 +128,7 @@ for my $release (@releases)
 	my $first = $release == $releases[0];
 	my $internal = $first ? 'haops' : 'haops_internal';
 
-	$server->offer_script('n1', $version, $commit);
-	my $db = database($name, "VERSION '$version'");
+	my $db = database($name, $release);
 	$db->do('CREATE TEMP TABLE shipped AS SELECT to_jsonb(r) AS rule FROM ONLY haops.alert_rule r');
 	$db->do('CREATE PUBLICATION everything FOR ALL TABLES');
 	$db->do($hostile_settings);
@@ -119,32 +141,48 @@ for my $release (@releases)
 			jsonb_populate_record(NULL::haops.alert_rule, rule) r, haops_internal.rule_parts(r) p
 			GROUP BY 1 ORDER BY 1'), 'the recorded hashes are those of its rules') if !$first;
 
-	$db = database("${name}_used", "VERSION '$version'");
+	$db = database("${name}_used", $release);
 	$db->do('CREATE EXTENSION pg_stat_statements; CREATE TABLE t (i int UNIQUE); CREATE INDEX ON t (i)');
-	is_deeply([ grep { !$first || !/$update/ } errors($db) ], [], 'before, all works or names the update');
-	like($server->run_ok(qw(pg_haops report --data), $server->data('n1'), '--database', "${name}_used"), qr/t_i_idx/,
-		'and so does the report') if !$first;
-
-	# The old trigger needs the old library.
-	$db->do('ALTER TABLE haops.alert_rule DISABLE TRIGGER written') if $first;
+	my @report = (qw(pg_haops report --data), $server->data('n1'), '--database', "${name}_used");
+	if ($release == $releases[-1])
+	{
+		is_deeply([ errors($db) ], [], 'before, all works');
+		like($server->run_ok(@report), qr/t_i_idx/, 'and so does the report');
+	}
+	else
+	{
+		is_deeply([ grep { !/run pg_haops upgrade/ } errors($db) ], [], 'before, all works or names the remedy');
+		is_deeply([ grep { !/run pg_haops upgrade/ } calls_of_c_functions($db) ], [], 'no function in C runs');
+		like(join(' ', $server->run(@report)), qr/^1 .*run pg_haops upgrade/s, 'the report names the remedy');
+		$db->do('ALTER TABLE haops.alert_rule DISABLE TRIGGER written');
+	}
 	$db->do("UPDATE haops.alert_rule SET changed_at = now(), $_") for "threshold = 3 WHERE name = 'cache_hit'",
 	  "threshold = 85 WHERE name IN ('disk_used', 'disk_used_warning')", "channels = '{}' WHERE name ~ '^xid_age'",
 	  $first ? "channels = '{}' WHERE name = 'lag_bytes_warning'" : ();
+	my ($column, $here) = ('', '');
+	($column, $here) = (', in_database', ', (SELECT oid FROM pg_database WHERE datname = current_database())')
+	  if $version !~ /^1[.][01]$/;
 	$db->do(qq{DELETE FROM haops.alert_rule WHERE name = 'rollbacks';
 		INSERT INTO haops.alert_rule (name, query, changed_at) VALUES ('mine', 'SELECT 5 AS value', now());
-		SELECT haops.silence('1 h', 'why', '{"rule": "disk_used@{[ $first ? '_warning' : '' ]}"}');
-		SELECT $internal.index_usage_take();
+		ALTER TABLE haops.alert_silence DISABLE TRIGGER USER;
+		INSERT INTO haops.alert_silence (matchers, starts_at, ends_at, comment)
+			VALUES ('{"rule": "disk_used@{[ $first ? '_warning' : '' ]}"}', now(), now() + '1 h', 'why');
+		ALTER TABLE haops.alert_silence ENABLE TRIGGER USER;
+		INSERT INTO $internal.index_usage (member, index_relation, scans, tuples_read, tuples_fetched $column)
+			VALUES ('n1', 't_i_idx'::regclass, 5, 6, 7 $here);
 		INSERT INTO $internal.@{[ $first ? 'alert_episode' : 'alert' ]}
 			VALUES ('a', 'f', 'mine', '{}', 'info', 'resolved', now(), now(), now(), now(), now(), NULL, 2);
 		GRANT USAGE ON SCHEMA haops TO app; GRANT SELECT ON haops.alerts TO app WITH GRANT OPTION;
 		SET ROLE app; GRANT SELECT ON haops.alerts TO guest; RESET ROLE;
 		GRANT SELECT (name) ON haops.alert_rule TO guest; GRANT EXECUTE ON FUNCTION haops.silence TO PUBLIC;
 		REVOKE SELECT ON haops.slow_statements FROM pg_monitor;
-		CREATE VIEW my_history AS TABLE haops.alert_history; CREATE SCHEMA app AUTHORIZATION app CREATE VIEW v AS
-			TABLE haops.alerts; CREATE TABLE haops.mine (); GRANT INSERT ON haops.mine TO guest;
+		CREATE VIEW my_history AS SELECT rule FROM haops.alert_history; ALTER VIEW my_history OWNER TO pg_monitor;
+		CREATE SCHEMA app AUTHORIZATION app CREATE VIEW v AS SELECT rule FROM haops.alerts;
+		CREATE TABLE haops.mine (); GRANT INSERT ON haops.mine TO guest;
 		CREATE FUNCTION haops.mine() RETURNS int RETURN 1; ALTER VIEW haops.events SET (security_invoker);
-		ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO guest; CREATE MATERIALIZED VIEW frozen
-			AS TABLE haops.alerts});
+		CREATE FUNCTION fired() RETURNS bigint RETURN (SELECT count(*) FROM haops.alert_history);
+		ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO guest;
+		CREATE MATERIALIZED VIEW frozen AS SELECT rule FROM haops.alert_history WITH NO DATA});
 
 	# The update fails if it defines this trigger again as another role than its owner.
 	$db->do(q{SET ROLE app; CREATE DOMAIN app.checked AS int CHECK (current_user = 'app');
@@ -161,15 +199,10 @@ for my $release (@releases)
 	my $dumped = $privileges->();
 	my $check_samples = $version eq '1.0' ? store_samples($db, $internal, $first ? '2 days' : '1 day') : sub { };
 	$db->do("BEGIN; $update; ROLLBACK") if !$first;
-	if ($first)
-	{
-		like($db->error($update), qr/materialized view public.frozen depends/, 'what cannot be kept is named');
-		$db->do('DROP MATERIALIZED VIEW frozen');
-	}
 	$db->do('GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA haops_internal TO reader') if !$first;
 	my $before = readable($db);
 	my $reader = $server->session('n1', dbname => "${name}_used");
-	$reader->do('BEGIN; TABLE haops.alert_history');
+	$reader->do('BEGIN; TABLE haops.alert_rule');
 	$db->begin($update);
 	$db->until_waiting;
 	unlike($reader->error("TABLE $internal.statement_run; COMMIT"), qr/ERROR/, 'a reader goes on during the update');
@@ -185,10 +218,14 @@ for my $release (@releases)
 	is($db->do("SELECT id, matchers ->> 'rule', haops.silence('1 h', 'next') FROM haops.silences"), '1|disk_used|2',
 		'and silences');
 	$check_samples->();
-	is($db->do('SELECT rule FROM my_history'), 'mine', 'and the history, behind a view of the DBA');
+	is($db->do('REFRESH MATERIALIZED VIEW frozen; SELECT *, fired() FROM my_history, frozen'), 'mine|mine|1',
+		'and the history, behind views and a function of the DBA');
+	is($db->do("SELECT scans FROM haops_internal.index_usage WHERE index_relation = 't_i_idx'::regclass"), 5,
+		'and the usage of indexes');
 	is(scalar @$dumped, 8, 'pg_dump had the grants');
 	is_deeply($privileges->(), $dumped, 'and still has them');
-	is($db->do(q{SELECT has_table_privilege('guest', oid, 'SELECT'), has_function_privilege('guest', 'haops.mine()',
+	is($db->do(q{SELECT has_table_privilege('guest', 'haops.blockers', 'SELECT') OR has_table_privilege('guest', oid,
+		'SELECT'), has_function_privilege('guest', 'haops.mine()',
 		'EXECUTE'), reloptions FROM pg_class WHERE oid = 'haops.events'::regclass}), 'f|t|{security_invoker=true}',
 		'nobody has gained or lost a right');
 	is_deeply([ errors($db) ], [], 'all works');
@@ -197,13 +234,84 @@ for my $release (@releases)
 	like($db->error('SELECT haops.inspect()'), qr/has version 9.0, but this server runs/, 'a newer catalog is named');
 }
 
+# Before 1.3 the triggers need the old library, and the hint of the update says so.
+for my $release (grep { $_->[0] =~ /^1[.][0-3]$/ && $_->[1] ne 'eb54adda' } @releases)
+{
+	my ($version, $commit) = @$release;
+
+	subtest "removed names of $commit" => sub
+	{
+		my $db = database("removed_$commit", $release);
+
+		$db->do(q{ALTER TABLE haops.alert_rule DISABLE TRIGGER written;
+			UPDATE haops.alert_rule SET enabled = true, threshold = 7, changed_at = now() WHERE name = 'blocks_many';
+			INSERT INTO haops.alert_rule (name, enabled, changed_at, summary, query) VALUES
+				('by_column', true, now(), 'x', 'SELECT held_up AS value FROM haops.blockers'),
+				('by_star', true, now(), '{duty} failed', 'SELECT * FROM haops.monitor'),
+				('harmless_star', true, now(), 'x', 'SELECT * FROM haops.monitor'),
+				('same_word', true, now(), 'x', 'SELECT pid AS held_up FROM haops.blockers'),
+				('broken_before', true, now(), 'x', 'TABLE public.gone'),
+				('disabled', false, now(), 'x', 'TABLE haops.roles');
+			CREATE VIEW by_column AS SELECT muted FROM haops.alerts;
+			CREATE VIEW "投递" AS SELECT count(*) FROM haops.alert_delivery;
+			CREATE VIEW harmless AS SELECT rule FROM haops.alerts;
+			CREATE FUNCTION by_type() RETURNS SETOF haops.alerts LANGUAGE sql AS 'TABLE haops.alerts'});
+		my $error = $db->error($update);
+		is(join(', ', $error =~ /^(?:DETAIL: +)?((?:view|alert rule) \S+):/mg),
+			'view public."投递", view public.by_column, alert rule by_column, alert rule by_star', 'all are named');
+		is(scalar($error =~ /DISABLE TRIGGER written/), $release != $releases[-1], 'with a way to change a rule');
+		is($db->do("SELECT extversion, to_regclass('by_column') FROM pg_extension WHERE extname = 'pg_haops'"),
+			"$version|by_column", 'and nothing has changed');
+
+		$db->do(q{DROP VIEW by_column, "投递"; UPDATE haops.alert_rule SET enabled = false WHERE name ^@ 'by_'});
+		like($db->error($update), qr/function public.by_type[(][)] depends on type haops.alerts/,
+			'so is a use of a type');
+		$db->do('DROP FUNCTION by_type; RESET client_min_messages');
+		like($db->error($update), qr/\A(?!.*ERROR).*disabled alert rule disabled needs a change/s,
+			'a disabled rule gets a warning');
+		is($db->do(q{SELECT name, enabled, is_default, threshold FROM haops.alert_rule
+			WHERE name IN ('archive_slow', 'blocks_many', 'by_column', 'disk_used_warning') ORDER BY 1}),
+			"blocks_many|t|f|7\nby_column|f|f|", 'old rules are gone, and a changed one is the DBA\'s own');
+		is($db->error("SELECT haops.preview_alert('blocks_many'); TABLE harmless"), '', 'and works');
+	};
+}
+
+subtest 'a script that an old installation has left behind' => sub
+{
+	my $db = $server->session('n1');
+
+	HaBackup::write_file($server->script_path('n1', '1.0'), HaBackup::read_file("$ENV{HAOPS_RELEASED}/8d271808.sql"));
+	like($db->error("CREATE EXTENSION pg_haops VERSION '1.0'"), qr/extension pg_haops is outdated/, 'is refused');
+};
+
+subtest 'the first release with every rule tuned' => sub
+{
+	my $db = database('all_tuned', $releases[0]);
+
+	$db->do(q{ALTER TABLE haops.alert_rule DISABLE TRIGGER written;
+		UPDATE haops.alert_rule SET labels = jsonb_build_object('was', name), changed_at = now()});
+	my $names = "SELECT labels ->> 'was' FROM haops.alert_rule WHERE labels ? 'was' ORDER BY 1";
+	my $before = $db->do($names);
+	is($db->error($update), '', 'the queries that came with pg_haops do not stop the update');
+	is($db->do($names), $before, 'no change is lost');
+};
+
+subtest 'a dump with a changed rule that this version lacks' => sub
+{
+	my $db = $server->session('n1', dbname => 'fresh');
+
+	is($db->do(q{BEGIN; INSERT INTO haops.alert_rule (name, query, is_default, changed_at)
+		VALUES ('witness_down', 'SELECT 1 AS value', true, now()) RETURNING is_default; ROLLBACK}), 'f',
+		'the rule becomes the DBA\'s own');
+};
+
 # The last release and this version may have the same rules, so the test changes them in its copy of the update script.
 subtest 'default rules that differ from those of the last release' => sub
 {
 	my ($version) = @{ $releases[-1] };
 	my $path = $server->script_path('n1', "$version--$HaRelease::NEW_VERSION");
 	my $script = HaBackup::read_file($path);
-	my $db = database('changed_rules', "VERSION '$version'");
+	my $db = database('changed_rules', $releases[-1]);
 	my $changes = q{
 		UPDATE haops_update.default_rule SET query = query || ' -- new', every = '77 s', pending_for = '66 s';
 		INSERT INTO haops_update.default_rule (is_default, name, query, every)
@@ -239,7 +347,7 @@ subtest 'default rules that differ from those of the last release' => sub
 
 subtest 'the index usage of a database moves to pg_haops.database' => sub
 {
-	my $db = database('own_usage', "VERSION '$releases[-1][0]'");
+	my $db = database('own_usage', $releases[-1]);
 	my $since = "SELECT counted_since::date, verdict FROM haops.unused_indexes WHERE index = 'idle'";
 	my $kept = "SELECT count(*) FROM haops_internal.index_seen WHERE seen_at = '2020-01-02'";
 

@@ -1,6 +1,7 @@
 # The public surface is what test/surface.txt says; and stored formats of a later version are refused.
 #
-# A line that is missing breaks users' programs: bring it back. Add new lines with
+# A line that is missing breaks users' programs: bring it back, or move it to test/surface-removed.txt.
+# Add new lines with
 #     LC_ALL=C sort -u -o test/surface.txt test/surface.txt build/log/tap/log/surface.txt
 use strict;
 use warnings;
@@ -11,7 +12,7 @@ my ($lines, $cluster, $backup) = HaSurface::collect();
 my %found = map { $_ => 1 } @$lines;
 my %listed = map { $_ => 1 } HaSurface::listed();
 
-# A function that only an older catalog has must stay in the library.
+# A function that only the last release's catalog has must stay in the library.
 my %in_catalog = map { /^symbol (\w+[(].*?[)])/ ? ($1 => 1) : () } @$lines;
 for my $line (keys %listed)
 {

@@ -82,7 +82,7 @@ subtest 'one command' => sub {
 
 	my $titles = $c->ask('n1', '/rule_titles.js')->{content};
 	is(join(' ', grep { $titles !~ /'$_',/ } split /\n/,
-		$c->sql('n1', 'SELECT name FROM ONLY haops.alert_rule WHERE is_default')), '', 'each default rule has a title');
+		$c->sql('n1', 'SELECT name FROM haops.alert_rule WHERE is_default')), '', 'each default rule has a title');
 };
 
 subtest 'a bad certificate is logged, and spares the health checks' => sub {

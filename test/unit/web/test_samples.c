@@ -111,7 +111,7 @@ every_query_fits_and_no_name_comes_twice(void **state)
 		const HaColumn *column = ha_sampling[id].column;
 
 		if (ha_sampling[id].from != NULL)
-			ha_sampling_query(&ha_sampling[id], 17, true, &text);
+			ha_sampling_query(&ha_sampling[id], 17, &text);
 		assert_false(text.cut);
 		for (; column->name != NULL; column++)
 		{

@@ -15,13 +15,14 @@
 #include "catalog/pg_inherits.h"
 #include "commands/defrem.h"
 #include "funcapi.h"
+#include "runtime/server/sql_function.h"
 #include "storage/lmgr.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
 #include <math.h>
 
-PG_FUNCTION_INFO_V1(ha_api_relation_bloat);
+HA_SQL_FUNCTION(ha_api_relation_bloat);
 
 #define PAGES_MAX 1000			   /* of one relation */
 #define PARTITIONS_PAGES_MAX 20000 /* of all partitions of a table, at least PARTITION_PAGES_MIN each */

@@ -20,13 +20,14 @@
 #include "catalog/pg_type_d.h"
 #include "funcapi.h"
 #include "inspect/pure/bloat.h"
+#include "runtime/server/sql_function.h"
 #include "utils/fmgroids.h"
 #include "utils/fmgrprotos.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
-PG_FUNCTION_INFO_V1(ha_api_row_widths);
-PG_FUNCTION_INFO_V1(ha_api_statistics_age);
+HA_SQL_FUNCTION(ha_api_row_widths);
+HA_SQL_FUNCTION(ha_api_statistics_age);
 
 /* A catalog in the order of an index, with one row read ahead. */
 typedef struct Reader

@@ -27,6 +27,7 @@
 #include "nodes/pg_list.h"
 #include "runtime/server/catalog_version.h"
 #include "runtime/server/embedded/embedded.h"
+#include "runtime/server/sql_function.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -35,7 +36,7 @@
 
 #include HA_EXPLAIN_STATE_HEADER
 
-PG_FUNCTION_INFO_V1(ha_api_explain);
+HA_SQL_FUNCTION(ha_api_explain);
 
 #define FROM_COUNTERS \
 	"SELECT DISTINCT ON (r.dbid, r.userid) r.userid, r.dbid, r.query," \
@@ -115,7 +116,7 @@ find_statements(int64 queryid)
 	if (counted->numvals > 0 &&
 		DatumGetObjectId(SPI_getbinval(counted->vals[0], counted->tupdesc, 2, &isnull)) == MyDatabaseId)
 		return counted;
-	if (ha_catalog_is_older_than("1.1") || !has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS))
+	if (!has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS))
 		return counted;
 	recorded = read_from(FROM_HISTORY, queryid);
 	return recorded->numvals > 0 ? recorded : counted;

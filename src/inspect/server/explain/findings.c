@@ -21,11 +21,12 @@
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
+#include "runtime/server/sql_function.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
-PG_FUNCTION_INFO_V1(ha_api_explain_findings);
+HA_SQL_FUNCTION(ha_api_explain_findings);
 
 /* A table is big from here on, and a filter selective that leaves no more than this part of it. */
 #define BIG_PAGES 128

@@ -14,6 +14,7 @@
 #include "inspect/server/statements_library.h"
 #include "runtime/server/encoding.h"
 #include "runtime/server/row.h"
+#include "runtime/server/sql_function.h"
 #include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
@@ -21,12 +22,11 @@
 
 #define STALE_US (60000 * HA_US_PER_MS)
 
-PG_FUNCTION_INFO_V1(ha_api_history);
-PG_FUNCTION_INFO_V1(ha_api_history_of);
-PG_FUNCTION_INFO_V1(ha_api_history_texts);
-PG_FUNCTION_INFO_V1(ha_api_history_member);
-PG_FUNCTION_INFO_V1(ha_api_blockings);
-PG_FUNCTION_INFO_V1(ha_api_standby_samples);
+HA_SQL_FUNCTION(ha_api_history);
+HA_SQL_FUNCTION(ha_api_history_of);
+HA_SQL_FUNCTION(ha_api_history_texts);
+HA_SQL_FUNCTION(ha_api_history_member);
+HA_SQL_FUNCTION(ha_api_blockings);
 
 static bool
 sees_all(void)
@@ -288,33 +288,6 @@ ha_api_blockings(PG_FUNCTION_ARGS)
 		add_time(&row, blocking->first_ms);
 		add_time(&row, blocking->last_ms);
 		ha_row_add_interval(&row, blocking->waited_ms * 1000);
-		ha_row_put(fcinfo, &row);
-	}
-	return (Datum) 0;
-}
-
-/* For haops.cache_hit of version 1.0 on a standby, which subtracts the first sample of an hour from the last. */
-Datum
-ha_api_standby_samples(PG_FUNCTION_ARGS)
-{
-	int64 now_ms = ha_clock_wall_us() / 1000;
-	HaActivityResult result = run((HaActivityQuery){.kind = HA_ACTIVITY_DATABASES,
-													.from_ms = now_ms - HA_HOUR_MS + HA_MINUTE_MS,
-													.to_ms = now_ms,
-													.member = ha_activity_own_name()});
-
-	InitMaterializedSRF(fcinfo, 0);
-	for (uint32 i = 0; RecoveryInProgress() && i < 2 * ha_activity_table_count(result.table); i++)
-	{
-		HaActivityRow stored = ha_activity_table_row(result.table, i / 2);
-		bool last = i % 2 == 1;
-		HaRow row = {0};
-
-		add_time(&row, last ? result.until_ms : result.since_ms);
-		ha_row_add(&row, ObjectIdGetDatum((Oid) stored.id));
-		ha_row_add_null(&row);
-		for (int value = HA_DATABASE_BLOCKS_HIT; value <= HA_DATABASE_ROLLBACKS; value++)
-			ha_row_add_int8(&row, last ? stored.value[value] : 0);
 		ha_row_put(fcinfo, &row);
 	}
 	return (Datum) 0;

@@ -9,13 +9,14 @@
 #include "inspect/server/history/writer.h"
 #include "runtime/server/encoding.h"
 #include "runtime/server/row.h"
+#include "runtime/server/sql_function.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
-PG_FUNCTION_INFO_V1(ha_api_slowdowns);
-PG_FUNCTION_INFO_V1(ha_api_statement_cause);
-PG_FUNCTION_INFO_V1(ha_api_likeliest_ddl);
+HA_SQL_FUNCTION(ha_api_slowdowns);
+HA_SQL_FUNCTION(ha_api_statement_cause);
+HA_SQL_FUNCTION(ha_api_likeliest_ddl);
 
 static bool
 is_cancelled(void)

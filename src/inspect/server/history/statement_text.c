@@ -13,6 +13,7 @@
 #include "catalog/pg_authid.h"
 #include "inspect/server/history/writer.h"
 #include "runtime/server/encoding.h"
+#include "runtime/server/sql_function.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
@@ -21,8 +22,8 @@
 #define CACHED_MAX 64
 #define LEAST_BYTES 20
 
-PG_FUNCTION_INFO_V1(ha_api_abridge);
-PG_FUNCTION_INFO_V1(ha_api_with_statements);
+HA_SQL_FUNCTION(ha_api_abridge);
+HA_SQL_FUNCTION(ha_api_with_statements);
 
 /* haops_internal.abridge(statement text, most integer) */
 Datum

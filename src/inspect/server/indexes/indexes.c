@@ -11,14 +11,15 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "funcapi.h"
+#include "runtime/server/sql_function.h"
 #include "utils/fmgroids.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 
-PG_FUNCTION_INFO_V1(ha_api_redundant_indexes);
-PG_FUNCTION_INFO_V1(ha_api_index_bytes);
-PG_FUNCTION_INFO_V1(ha_api_index_create_statement);
+HA_SQL_FUNCTION(ha_api_redundant_indexes);
+HA_SQL_FUNCTION(ha_api_index_bytes);
+HA_SQL_FUNCTION(ha_api_index_create_statement);
 
 /* The indexes of one table. */
 typedef struct Batch
@@ -53,7 +54,7 @@ warnings_of(const HaIndex *index, const char *create)
 	do \
 	{ \
 		if (condition) \
-			text[count++] = CStringGetTextDatum(ha_msg_code(code)); \
+			text[count++] = CStringGetTextDatum(code); \
 	} while (0)
 	WARN(has_expression(index), "index.analyze_afterwards");
 	WARN(index->doubts & HA_DOUBT_CLUSTERED, "index.cluster_other");
@@ -80,7 +81,7 @@ put(const Batch *batch, const HaIndex *index, HeapTuple tuple, HeapTuple class, 
 	ha_row_add(&row, ObjectIdGetDatum(((Form_pg_class) GETSTRUCT(cover))->oid));
 	ha_row_add(&row, NameGetDatum(&((Form_pg_class) GETSTRUCT(cover))->relname));
 	ha_row_add_text(&row, index->doubts == 0 ? "redundant" : "information");
-	ha_row_add_text(&row, ha_msg_code(ha_redundant_why(index->cover)));
+	ha_row_add_text(&row, ha_redundant_why(index->cover));
 	ha_row_add_int8(&row, ha_index_bytes(batch->texts, class));
 	ha_row_add_text(&row, ha_index_drop(class));
 	if (warnings != NULL)

@@ -15,12 +15,13 @@
 #include "executor/executor.h"
 #include "nodes/makefuncs.h"
 #include "nodes/primnodes.h"
+#include "runtime/server/sql_function.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
-PG_FUNCTION_INFO_V1(ha_api_index_serves_key);
+HA_SQL_FUNCTION(ha_api_index_serves_key);
 
 typedef struct Key
 {

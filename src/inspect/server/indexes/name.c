@@ -12,6 +12,7 @@
 #include "catalog/pg_class.h"
 #include "common/hashfn.h"
 #include "mb/pg_wchar.h"
+#include "runtime/server/sql_function.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -19,7 +20,7 @@
 #define WORDS_BYTES (NAMEDATALEN - 17) /* The rest is for the hash, the suffix and a number. */
 #define NUMBERS_MAX 100
 
-PG_FUNCTION_INFO_V1(ha_api_index_name);
+HA_SQL_FUNCTION(ha_api_index_name);
 
 /* The table orders_a with the column b has the same words as orders with a and b. */
 static bool

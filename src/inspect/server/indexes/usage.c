@@ -16,23 +16,22 @@
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/monitor_query.h"
 #include "runtime/server/sandbox.h"
+#include "runtime/server/sql_function.h"
 #include "utils/builtins.h"
 #include "utils/json.h"
 #include "utils/memutils.h"
 
 #define LIMIT_MS 30000
 
-/* Every release has these tables. A copy of a database has their rows, but not the counters that they describe. */
+/* A copy of a database has the rows of its original, but not the counters that they describe. */
 #define OWN_ROWS \
 	"SELECT jsonb_build_object('members', jsonb_agg(m)," \
-	" 'usage', (SELECT jsonb_agg(u) FROM haops_internal.index_usage u" \
-	" WHERE coalesce(to_jsonb(u) ->> 'in_database', $1) = $1)," \
-	" 'seen', (SELECT jsonb_agg(s) FROM haops_internal.index_seen s" \
-	" WHERE coalesce(to_jsonb(s) ->> 'in_database', $1) = $1))" \
+	" 'usage', (SELECT jsonb_agg(u) FROM haops_internal.index_usage u WHERE u.in_database = $1::oid)," \
+	" 'seen', (SELECT jsonb_agg(s) FROM haops_internal.index_seen s WHERE s.in_database = $1::oid))" \
 	" FROM haops_internal.index_usage_member m WHERE m.in_database = $1::oid HAVING count(*) > 0"
 #define READ "SELECT haops_internal.index_history_of($1::oid)"
 
-PG_FUNCTION_INFO_V1(ha_api_index_history);
+HA_SQL_FUNCTION(ha_api_index_history);
 
 /* ---- Sampling ---- */
 
@@ -105,7 +104,7 @@ ha_index_usage_read_job(StringInfo request, StringInfo reply)
 
 	get_texts(request, &database, 1);
 	StartTransactionCommand();
-	keeps = ha_catalog_version() != NULL && !ha_catalog_is_older_than(HA_INDEX_USAGE_KEPT_SINCE);
+	keeps = ha_catalog_age() >= HA_CATALOG_LAST_RELEASE;
 	CommitTransactionCommand();
 	ha_rights_begin(InvalidOid, NULL);
 	history = keeps ? ha_monitor_query(READ, 1, &database, LIMIT_MS) : NULL;

@@ -6,9 +6,6 @@
 
 #include "jobs/server/jobs.h"
 
-/* The first version of the extension that keeps the counters of other databases. */
-#define HA_INDEX_USAGE_KEPT_SINCE "1.2"
-
 /*
  * In a job: samples all members, and writes the request for ha_index_usage_keep_job(). `with_own`: this database has
  * tables of its own, whose rows are offered to pg_haops.database. The process ignores an installed extension

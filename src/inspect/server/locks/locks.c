@@ -8,10 +8,11 @@
 #include "funcapi.h"
 #include "mb/pg_wchar.h"
 #include "inspect/pure/waits.h"
+#include "runtime/server/sql_function.h"
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
-PG_FUNCTION_INFO_V1(ha_api_lock_graph);
+HA_SQL_FUNCTION(ha_api_lock_graph);
 
 #define DRAWING_SIZE 256 /* bytes; what is deeper is cut off on the left */
 

@@ -45,8 +45,7 @@ CREATE VIEW haops.lock_waits AS
 		CASE WHEN coalesce(b.query, '') = '' THEN NULL
 			WHEN b.state LIKE 'idle%' THEN 'last statement' ELSE 'running' END AS blocker_query_is,
 		b.query AS blocker_query,
-		nullif(greatest(g.root, 0), 0)::integer AS root_pid, r.gid AS root_gid, g.depth, g.deadlock,
-		g.deadlock AS circle
+		nullif(greatest(g.root, 0), 0)::integer AS root_pid, r.gid AS root_gid, g.depth, g.deadlock
 	FROM haops_internal.lock_graph() g
 	LEFT JOIN party w ON w.party = g.party
 	LEFT JOIN party b ON b.party = g.blocker
@@ -90,14 +89,13 @@ COMMENT ON COLUMN haops.lock_waits.root_gid IS 'identifier of the prepared trans
 COMMENT ON COLUMN haops.lock_waits.depth IS 'number of waits between this process and the root';
 COMMENT ON COLUMN haops.lock_waits.deadlock IS
 'whether the process is part of a deadlock, or waits for one; PostgreSQL resolves it after deadlock_timeout';
-COMMENT ON COLUMN haops.lock_waits.circle IS 'deprecated name of deadlock';
 
 CREATE VIEW haops.lock_tree AS
 	WITH party AS MATERIALIZED (SELECT * FROM haops_internal.lock_parties())
 	SELECT g.drawing || CASE WHEN g.party > 0 THEN g.party::text ELSE 'prepared ' || quote_literal(p.gid) END AS tree,
 		p.application, p.username, p.database, p.state, g.mode, coalesce(g.target_row, g.target) AS target,
 		pg_catalog.clock_timestamp() - g.wait_start AS wait_age,
-		pg_catalog.clock_timestamp() - p.xact_start AS xact_age, g.blocked, p.query, g.blocked AS held_up
+		pg_catalog.clock_timestamp() - p.xact_start AS xact_age, g.blocked, p.query
 	FROM haops_internal.lock_graph() g
 	LEFT JOIN party p ON p.party = g.party
 	ORDER BY g."position";
@@ -113,7 +111,6 @@ COMMENT ON COLUMN haops.lock_tree.wait_age IS 'time since the wait started';
 COMMENT ON COLUMN haops.lock_tree.xact_age IS 'time since the transaction started';
 COMMENT ON COLUMN haops.lock_tree.blocked IS 'number of processes that it blocks, directly or indirectly';
 COMMENT ON COLUMN haops.lock_tree.query IS 'current statement, or the last one if the session is idle';
-COMMENT ON COLUMN haops.lock_tree.held_up IS 'deprecated name of blocked';
 
 CREATE VIEW haops_internal.blockers AS
 	WITH graph AS MATERIALIZED (SELECT * FROM haops_internal.lock_graph()),
@@ -142,7 +139,7 @@ GRANT SELECT ON haops_internal.blockers TO pg_monitor, haops_operator;
 
 CREATE VIEW haops.blockers AS
 	SELECT pid, gid, kind, database, username, application, client, state, xact_age, query, blocked, longest_wait,
-		waits_total, remedy, haops_internal.format_message(remedy_note) AS remedy_note, blocked AS held_up
+		waits_total, remedy, haops_internal.format_message(remedy_note) AS remedy_note
 	FROM haops_internal.blockers;
 COMMENT ON VIEW haops.blockers IS
 'sessions and prepared transactions that block others and are not blocked themselves, with the statement that '
@@ -162,7 +159,6 @@ COMMENT ON COLUMN haops.blockers.longest_wait IS 'longest wait among these proce
 COMMENT ON COLUMN haops.blockers.waits_total IS 'sum of the waits of these processes';
 COMMENT ON COLUMN haops.blockers.remedy IS 'statement that terminates the session; NULL: see remedy_note';
 COMMENT ON COLUMN haops.blockers.remedy_note IS 'what to do, or what to check before you terminate the session';
-COMMENT ON COLUMN haops.blockers.held_up IS 'deprecated name of blocked';
 
 GRANT SELECT ON haops.lock_waits, haops.lock_tree, haops.blockers TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.lock_graph(), haops_internal.lock_parties() TO pg_monitor, haops_operator;

@@ -5,10 +5,10 @@
 
 #include "fmgr.h"
 #include "common/clock.h"
+#include "runtime/server/sql_function.h"
 #include "utils/builtins.h"
 
-PG_FUNCTION_INFO_V1(ha_api_seen_blocking_s);
-PG_FUNCTION_INFO_V1(ha_api_known_blocking_s);
+HA_SQL_FUNCTION(ha_api_seen_blocking_s);
 
 #define SEEN_MAX 1024 /* beyond that the least recently used one gives way */
 
@@ -37,18 +37,6 @@ is_recent(const Seen *seen, int64 transaction, double gap_s)
 {
 	return seen->transaction == transaction && seen->last_us != 0 &&
 		(ha_clock_boot_us() - seen->last_us) / 1e6 <= gap_s;
-}
-
-/* haops_internal.known_blocking_s(bigint, double precision), of version 1.0 */
-Datum
-ha_api_known_blocking_s(PG_FUNCTION_ARGS)
-{
-	Seen *seen = place_of(PG_GETARG_INT64(0));
-
-	if (!is_recent(seen, PG_GETARG_INT64(0), PG_GETARG_FLOAT8(1)))
-		PG_RETURN_NULL();
-	seen->asked_us = ha_clock_boot_us();
-	PG_RETURN_FLOAT8((seen->last_us - seen->first_us) / 1e6);
 }
 
 /* haops_internal.seen_blocking_s(bigint, double precision) */

@@ -104,7 +104,7 @@ home_of(const HaJobTarget *target)
 {
 	const HaDatabase *home = ha_job_database(ha_guc_database);
 
-	return home != NULL && home->oid != target->database.oid && home->state >= HA_DATABASE_VERSION_1_2 ? home : NULL;
+	return home != NULL && home->oid != target->database.oid && home->state == HA_DATABASE_INSTALLED ? home : NULL;
 }
 
 /* The rest of the reply is the request for pg_haops.database. */
@@ -174,8 +174,7 @@ update_schedule(HaJobTarget *target, uint32 home_installs)
 	target->due_us = HA_US_NEVER;
 	for (HaDuty duty = 0; duty < HA_DUTY_COUNT; duty++)
 	{
-		bool applies = !ha_duty_is_recorded(duty) || target->database.state == HA_DATABASE_VERSION_1_0;
-		int interval_s = applies ? ha_guc_duty_s[duty] : 0;
+		int interval_s = ha_duty_is_recorded(duty) ? 0 : ha_guc_duty_s[duty];
 
 		if (interval_s > 0 && (schedule->installs != installs || schedule->interval_s[duty] > interval_s))
 			schedule->due_us[duty] = target->rested_us = 0;

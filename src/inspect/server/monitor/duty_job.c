@@ -19,21 +19,15 @@
 #define LIMIT_MS 10000 /* of each duty */
 
 const char *const ha_duty_name[HA_DUTY_COUNT] = {
-#define NAME(duty, name, domain, collects, seconds) name,
+#define NAME(duty, name, domain, seconds) name,
 	HA_DUTY_LIST(NAME)
 #undef NAME
 };
 
 static const char *const domain_of[HA_DUTY_COUNT] = {
-#define DOMAIN(duty, name, domain, collects, seconds) domain,
+#define DOMAIN(duty, name, domain, seconds) domain,
 	HA_DUTY_LIST(DOMAIN)
 #undef DOMAIN
-};
-
-static const bool collects[HA_DUTY_COUNT] = {
-#define COLLECTS(duty, name, domain, collects, seconds) collects,
-	HA_DUTY_LIST(COLLECTS)
-#undef COLLECTS
 };
 
 static struct
@@ -43,44 +37,30 @@ static struct
 	StringInfo sample;
 } order;
 
-/* Is our extension here, and does it have this function? */
-static bool
-is_here(const char *function)
-{
-	return ha_monitor_query("SELECT 1 FROM pg_catalog.pg_extension e"
-							" JOIN pg_catalog.pg_depend d ON d.refobjid = e.oid"
-							" JOIN pg_catalog.pg_proc p ON p.oid = d.objid"
-							" AND d.classid = 'pg_catalog.pg_proc'::pg_catalog.regclass"
-							" WHERE d.refclassid = 'pg_catalog.pg_extension'::pg_catalog.regclass AND d.deptype = 'e'"
-							" AND e.extname = 'pg_haops' AND p.proname = $1 AND p.pronargs = 0",
-							1, &function, LIMIT_MS) != NULL;
-}
-
-static HaDutyOutcome
-carry_out(HaDuty duty)
-{
-	char *take = psprintf("%s_take", domain_of[duty]);
-	HaDatabaseState state = ha_jobs_shmem->job.state;
-	bool installed = state != HA_DATABASE_NO_EXTENSION && is_here(take);
-	bool hands_over = duty == HA_DUTY_INDEXES && order.home_keeps;
-
-	/* The views of an older extension read only their own tables, so these get a sample, too. */
-	if (installed && !(hands_over && state >= HA_DATABASE_VERSION_1_2))
-	{
-		(void) ha_monitor_query(psprintf("SELECT haops_internal.%s()", take), 0, NULL, LIMIT_MS);
-		if (collects[duty])
-			ha_monitor_collect(domain_of[duty], LIMIT_MS);
-	}
-	if (hands_over)
-		ha_index_usage_sample(order.sample, installed && !order.home_has_sample, LIMIT_MS);
-	return installed || hands_over ? HA_DUTY_DONE : HA_DUTY_ABSENT;
-}
-
 /* The result is NULL without the extension. */
 static const char *
 extension_oid(void)
 {
 	return ha_monitor_query("SELECT oid FROM pg_catalog.pg_extension WHERE extname = 'pg_haops'", 0, NULL, LIMIT_MS);
+}
+
+/*
+ * An extension that is too old fails here. Its samples must not be handed over without the earlier ones, which
+ * pg_haops.database accepts only with the first sample.
+ */
+static HaDutyOutcome
+carry_out(HaDuty duty, bool installed)
+{
+	if (duty == HA_DUTY_INDEXES && order.home_keeps)
+	{
+		ha_index_usage_sample(order.sample, installed && !order.home_has_sample, LIMIT_MS);
+		return HA_DUTY_DONE;
+	}
+	if (!installed)
+		return HA_DUTY_ABSENT;
+	(void) ha_monitor_query(psprintf("SELECT haops_internal.%s_take()", domain_of[duty]), 0, NULL, LIMIT_MS);
+	ha_monitor_collect(domain_of[duty], LIMIT_MS);
+	return HA_DUTY_DONE;
 }
 
 /* A sample that has met DROP EXTENSION is no failure. The lock is looked for first, since it outlasts the commit. */
@@ -125,7 +105,7 @@ run(HaDuty duty, HaDutyRun *report)
 	{
 		if (ha_jobs_shmem->job.state != HA_DATABASE_NO_EXTENSION)
 			extension = extension_oid();
-		report->outcome = carry_out(duty);
+		report->outcome = carry_out(duty, extension != NULL);
 	}
 	PG_CATCH();
 	{

@@ -9,11 +9,12 @@
 #include "fmgr.h"
 #include "inspect/server/history/error_hook.h"
 #include "runtime/server/hook.h"
+#include "runtime/server/sql_function.h"
 #include "utils/guc.h"
 
 #define PERIOD_US (600000 * HA_US_PER_MS)
 
-PG_FUNCTION_INFO_V1(ha_api_recent_errors);
+HA_SQL_FUNCTION(ha_api_recent_errors);
 
 static HaErrorCounts *counts;
 static emit_log_hook_type prev_emit_log;

@@ -21,7 +21,7 @@ static int min_index_kb = 1024;
 void
 ha_guc_samples_define(void)
 {
-#define DEFINE(duty, name, domain, collects, seconds) \
+#define DEFINE(duty, name, domain, seconds) \
 	DefineCustomIntVariable("pg_haops." name "_interval", "Time between two samples of " name ".", \
 							"Zero turns sampling off.", &ha_guc_duty_s[HA_DUTY_##duty], seconds, 0, DAY_S, PGC_SIGHUP, \
 							GUC_UNIT_S, NULL, NULL, NULL);

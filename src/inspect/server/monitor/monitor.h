@@ -15,24 +15,24 @@
 #include "runtime/server/turns.h"
 
 /*
- * Duty, name, the domain of SQL whose haops.<domain>_take() it runs, whether the other members are asked then (see
+ * Duty, name, the domain of SQL whose haops_internal.<domain>_take() a job runs before it asks the other members (see
  * monitor_collect.h), seconds between two runs when the setting says nothing. Each has a setting of its own.
  */
 #define HA_DUTY_LIST(X) \
-	X(HEALTH, "health", "health", false, 60) \
-	X(STATEMENTS, "statements", "statement", false, 60) \
-	X(INDEXES, "indexes", "index_usage", true, 600) \
-	X(SETTINGS, "settings", "settings", true, 600)
+	X(HEALTH, "health", NULL, 60) \
+	X(STATEMENTS, "statements", NULL, 60) \
+	X(INDEXES, "indexes", "index_usage", 600) \
+	X(SETTINGS, "settings", "settings", 600)
 
 typedef enum HaDuty
 {
-#define HA_DUTY_ENUM(duty, name, domain, collects, seconds) HA_DUTY_##duty,
+#define HA_DUTY_ENUM(duty, name, domain, seconds) HA_DUTY_##duty,
 	HA_DUTY_LIST(HA_DUTY_ENUM)
 #undef HA_DUTY_ENUM
 	HA_DUTY_COUNT
 } HaDuty;
 
-/* The sampler takes these for all databases. Jobs take them only for an extension of version 1.0. */
+/* The sampler takes these for all databases, so they need no job. */
 static inline bool
 ha_duty_is_recorded(HaDuty duty)
 {

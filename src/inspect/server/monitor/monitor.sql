@@ -8,7 +8,7 @@ LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
 AS 'MODULE_PATHNAME', 'ha_api_monitor';
 COMMENT ON FUNCTION haops_internal.monitor_runs() IS 'source of haops.monitor';
 
-CREATE VIEW haops.monitor AS SELECT *, sample AS duty FROM haops_internal.monitor_runs();
+CREATE VIEW haops.monitor AS SELECT * FROM haops_internal.monitor_runs();
 COMMENT ON VIEW haops.monitor IS 'last sample of each kind that the monitor took in each database';
 COMMENT ON COLUMN haops.monitor.database IS 'database of the sample';
 COMMENT ON COLUMN haops.monitor.sample IS 'health, statements, indexes or settings';
@@ -17,7 +17,6 @@ COMMENT ON COLUMN haops.monitor.outcome IS
 COMMENT ON COLUMN haops.monitor.started_at IS 'start time';
 COMMENT ON COLUMN haops.monitor.took IS 'duration';
 COMMENT ON COLUMN haops.monitor.message IS 'why the sample failed';
-COMMENT ON COLUMN haops.monitor.duty IS 'deprecated name of sample';
 
 CREATE FUNCTION haops_internal.monitor_databases(OUT oid oid, OUT state text) RETURNS SETOF record
 LANGUAGE C STABLE STRICT PARALLEL RESTRICTED

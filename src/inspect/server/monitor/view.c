@@ -15,14 +15,15 @@
 #include "funcapi.h"
 #include "inspect/server/monitor/monitor.h"
 #include "runtime/server/shmem.h"
+#include "runtime/server/sql_function.h"
 #include "runtime/server/words.h"
 #include "utils/lsyscache.h" /* get_database_name(), since 19 */
 #include "utils/timestamp.h"
 
-PG_FUNCTION_INFO_V1(ha_api_monitor);
-PG_FUNCTION_INFO_V1(ha_api_needs_samples);
-PG_FUNCTION_INFO_V1(ha_api_monitor_databases);
-PG_FUNCTION_INFO_V1(ha_api_monitor_installed);
+HA_SQL_FUNCTION(ha_api_monitor);
+HA_SQL_FUNCTION(ha_api_needs_samples);
+HA_SQL_FUNCTION(ha_api_monitor_databases);
+HA_SQL_FUNCTION(ha_api_monitor_installed);
 
 static void
 tell_unloaded(int level)
@@ -86,10 +87,7 @@ ha_api_monitor(PG_FUNCTION_ARGS)
 	if (ha_shmem == NULL || !ha_box_read(&ha_inspect_shmem->duties_box, ha_inspect_shmem->duties, runs, sizeof(*runs)))
 		return (Datum) 0;
 	for (uint32 i = 0; i < runs->count; i++)
-	{
-		if (!ha_duty_is_recorded(runs->run[i].duty))
-			put_run(fcinfo, &runs->run[i]);
-	}
+		put_run(fcinfo, &runs->run[i]);
 	return (Datum) 0;
 }
 

@@ -18,7 +18,7 @@
 
 #define TURN_MS 1000
 
-/* The name of one whose extension knows the history, our own if possible; or NULL. */
+/* The name of one with a usable extension, our own if possible; or NULL. */
 static const char *
 database_with_history(void)
 {
@@ -27,7 +27,7 @@ database_with_history(void)
 
 	for (const HaDatabase *database = list->database; database < list->database + list->count; database++)
 	{
-		if (database->state >= HA_DATABASE_VERSION_1_1 &&
+		if (database->state == HA_DATABASE_INSTALLED &&
 			(name == NULL || strcmp(NameStr(database->name), ha_guc_database) == 0))
 			name = NameStr(database->name);
 	}
