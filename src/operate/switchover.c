@@ -256,10 +256,10 @@ bool
 ha_switchover(HaReach *reach, HaSwitchover wanted, HaFault *fault)
 {
 	HaStatus before;
-	HaStatus after;
+	HaStatus after = {0};
 	HaId target;
 	HaTerm term;
-	HaUs began_us;
+	HaUs began_us = 0;
 
 	reach->contact.writable = true;
 	if (!check_none_under_way(reach, fault) ||
