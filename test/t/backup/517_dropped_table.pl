@@ -208,6 +208,15 @@ SQL
 $backup->until_received;
 like((psql((export('shop.planted'))[0]))[1], qr/ERROR: +code of the table's owner has created function \S*planted/,
 	"an owner's code cannot leave a temporary object in the superuser's session");
+
+in_shop($_) for <<'SQL', 'DROP TABLE shop.parted';
+CREATE TABLE shop.parted (id int PRIMARY KEY) PARTITION BY LIST (id);
+CREATE TABLE shop.part PARTITION OF shop.parted DEFAULT; ALTER TABLE shop.part OWNER TO app;
+INSERT INTO shop.parted VALUES (1);
+SQL
+$backup->until_received;
+like((psql((export('shop.parted'))[0]))[1], qr/owner of partition shop\.part would run as the superuser.*--to /s,
+	"a partition's code does not run as the superuser who owns its table");
 is(join('', glob($backup->dir . '/scratch/*')), '', 'the scratch directory is empty');
 
 my $until = $backup->now;

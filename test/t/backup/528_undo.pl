@@ -173,6 +173,15 @@ like(load(), qr/ERROR: +code of the table's owner has created function pg_temp\S
 	"an owner's code cannot leave a function for the superuser to call");
 in_shop('DROP TABLE shop.planted');
 
+in_shop(<<'SQL');
+CREATE TABLE shop.parted (id int PRIMARY KEY) PARTITION BY LIST (id);
+CREATE TABLE shop.part PARTITION OF shop.parted DEFAULT; ALTER TABLE shop.part OWNER TO app;
+INSERT INTO shop.parted VALUES (1);
+SQL
+export(commit('DELETE FROM shop.parted'));
+like(load(), qr/owner of partition shop\.part would run as the superuser.*Set the same owner/s,
+	"a partition's code does not run as the superuser who owns its table");
+
 in_shop("BEGIN; UPDATE shop.cache SET id = -id; PREPARE TRANSACTION 'long'");
 $xid = in_shop('SELECT transaction FROM pg_prepared_xacts');
 $backup->take;
