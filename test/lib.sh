@@ -76,7 +76,8 @@ place_make()
 	trap place_remove EXIT
 	trap 'exit 130' INT TERM
 	mkdir "$place/tree" "$place/work"
-	tar -c --exclude=./.git --exclude=./build --exclude=./test/fuzz/corpus . | tar -x -C "$place/tree"
+	test/files copy "$place/tree"
+	[ ! -d node_modules ] || cp -a node_modules "$place/tree"
 	test/private-install "$place/pg" >/dev/null
 	bin=$place/pg$("$PG_CONFIG" --bindir)
 	if [ "$(id -u)" -eq 0 ]; then
