@@ -73,7 +73,7 @@ build/mutant/libhaops.a: $(MUTATED:%.c=build/mutant/%.o) \
 # --------------------------------------------------------------------------------------------------
 
 .PHONY: check-unit check-sim check-model check-fuzz check-receiver check-setup check-lint lint tidy
-.PHONY: unit-programs sim-programs fuzz-programs soak-programs
+.PHONY: check-compiler check-files unit-programs sim-programs fuzz-programs soak-programs
 .SECONDARY:
 
 TEST_FLAGS = $(COMMON_FLAGS) $(WORLD_FLAGS) -I.
@@ -165,6 +165,14 @@ check-receiver:
 # test/setup, while others hold the package manager's locks.
 check-setup:
 	@test/check-setup
+
+# Which compiler make takes, and what it says about an old one.
+check-compiler:
+	@test/check-compiler
+
+# A user's own files in the checkout fail no test.
+check-files:
+	@test/check-files
 
 lint:
 	@test/setup lint

@@ -16,6 +16,7 @@ Release:        1%{?dist}
 Summary:        Automatic failover, DBA views, alerts and backups for PostgreSQL
 License:        PostgreSQL
 Source0:        %{sname}-%{version}.tar.gz
+# The gcc on the PATH must be GCC 16, which need not be the system's package. make checks it.
 BuildRequires:  gcc make perl-interpreter systemd postgresql%{pgmajorversion}-devel
 BuildRequires:  openssl-devel >= 1.1.1, libcurl-devel >= 7.61, libmicrohttpd-devel >= 0.9.59, jansson-devel >= 2.11
 BuildRequires:  krb5-devel libicu-devel libxcrypt-devel zlib-devel

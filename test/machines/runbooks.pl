@@ -89,14 +89,17 @@ sub boot
 
 must("mount -t tmpfs place $place");
 my $builder = overlay('builder', $base);
-must("mkdir -p $builder/srv/tree
-	git ls-files -co --exclude-standard | grep -v corpus | tar -c -T - | tar -x -C $builder/srv/tree");
+must("mkdir -p $builder/srv/tree; test/files copy $builder/srv/tree");
+must("bash -ec '. test/matrix/lib.sh; lend_compiler $builder'");
 boot('builder', $builder);
 my $reuse = $base eq '/' && -e 'pg_haops.so' ? 1 : '';
 must("cp -a --parents build/lib/[!s]* build/lib/s[!i]* build/server $builder/srv/tree") if $reuse;
 types(builder => "cd /srv/tree && PG_HAOPS_REUSE_BUILD=$reuse make -s deb");
 is(on(builder => 'lintian --allow-root --fail-on error,warning /srv/tree/build/packages/*.deb'), '',
 	'lintian accepts them');
+unlike(on(builder => 'cd $(mktemp -d); for deb in /srv/tree/build/packages/*.deb; do dpkg -x $deb .; done
+	readelf -d usr/bin/pg_haops usr/lib/postgresql/*/{bin/pg_haops,lib/pg_haops.so}'),
+	qr/R(?:UN)?PATH|libgcc|libatomic|Error/, 'they need no library of the compiler');
 must("rm -rf build/machines; mkdir -p build/machines; cp $builder/srv/tree/build/packages/*.deb build/machines")
   if $base eq '/';    # test/machines/reboot installs them.
 ($major) = on(builder => 'ls /srv/tree/build/packages') =~ /postgresql-(\d+)-/;
@@ -113,6 +116,9 @@ if ($minimal)
 		! which cc make");
 }
 
+# The packages must install and run without the compiler that has built them, and without its libraries.
+chomp(my $compiler = output(qw(bash -ec), '. test/matrix/lib.sh; compiler_prefix'));
+
 boot('switch', overlay('switch', $base), '--net');
 my @switch = ('nsenter', '-t', $init{switch}, '-n');
 must("@switch ip link add br0 type bridge; @switch ip link set br0 up");
@@ -120,8 +126,9 @@ for my $name (sort keys %address)
 {
 	my $root = overlay($name, $base);
 
+	must("[ ! -d $root$compiler ] || mount -t tmpfs -o mode=755 empty $root$compiler") if $compiler;
 	must("cp -r $builder/srv/tree/build/packages $root/srv/
-		cp test/machines/scp $root/usr/local/bin; cp test/machines/systemctl $root/bin
+		install -D -t $root/usr/local/bin test/machines/scp; cp test/machines/systemctl $root/bin
 		cd $root; rm -rf etc/postgresql/* var/lib/postgresql/* etc/apt/sources.list etc/apt/sources.list.d/* run/systemd
 		rm -f var/lib/man-db/auto-update    # or each installation would index all manual pages again
 		echo 'deb [trusted=yes] file:/srv/packages ./' >etc/apt/sources.list
@@ -135,6 +142,7 @@ for my $name (sort keys %address)
 	must("@switch ip link add $name type veth peer name eth0 netns $init{$name}; @switch ip link set $name master br0 up
 		nsenter -t $init{$name} -n sh -ec 'ip link set lo up; ip link set eth0 up
 			ip address add $address{$name}/24 dev eth0'");
+	types($name => "test ! -e $compiler/lib/gcc") if $compiler;
 	types($name => 'apt-get update -qq' . ($name eq 'w1' ? '' : " && pg_createcluster $major main --start"));
 }
 

@@ -19,11 +19,10 @@ matrix_choose()
 	version=${1:-}
 	extra=
 	case $version in
-		15) suite=bullseye ;; # for its old libraries; PostgreSQL is built from source
 		17) suite=trixie ;;
 		18) suite=forky ;;
 		19) suite=sid extra=experimental ;;
-		*) die "say which PostgreSQL: 15, 17, 18 or 19" ;;
+		*) die "say which PostgreSQL: 17, 18 or 19" ;;
 	esac
 	root=$matrix_base/$version
 	[ "$(id -u)" -eq 0 ] || die "this needs root, for chroot and for mounting /proc"
@@ -77,6 +76,36 @@ fetch_postgres()
 	"${apt[@]}" source --download-only "$package"
 	tar -x --strip-components=1 --no-same-owner -f postgresql-*.orig.tar.bz2
 )
+
+# This function prints the directory in which this machine's GCC is installed, or nothing if it came with the
+# distribution.
+compiler_prefix()
+{
+	local parts prefix
+
+	parts=$("${CC:-gcc}" -print-search-dirs | sed -n 's/^install: //p') || die "${CC:-gcc} is not GCC"
+	prefix=$(realpath "$parts/../../../..")
+	[ "$prefix" = /usr ] || echo "$prefix"
+}
+
+# Usage: lend_compiler ROOT; the system in ROOT gets this machine's GCC, which its own release may be too old to have.
+# The distribution's GCC is left to test/setup.
+lend_compiler()
+{
+	local gcc prefix name
+
+	prefix=$(compiler_prefix) || exit
+	[ -n "$prefix" ] || return 0
+	mkdir -p "$1$prefix" "$1/usr/local/bin"
+	cp -au "$prefix/." "$1$prefix"
+
+	# The driver finds its parts from its own place, and a wrapper script may add flags, so it keeps its path.
+	gcc=$(realpath "$(command -v "${CC:-gcc}")")
+	[ -e "$1$gcc" ] || install -D "$gcc" "$1$gcc"
+	for name in gcc cc; do
+		[ "$gcc" = "/usr/local/bin/$name" ] || ln -sf "$gcc" "$1/usr/local/bin/$name"
+	done
+}
 
 # One matrix command at a time for each version.
 matrix_lock()
