@@ -69,6 +69,7 @@ ha_versions_visit_databases(HaReach *reach, const HaStatus *leader, HaExtensionA
 							void *self, HaFault *fault)
 {
 	static const char *const requests[] = {[HA_EXTENSION_CHECK] = REQUEST_SQL(HA_SCHEMA_CHECK),
+										   [HA_EXTENSION_TRY] = REQUEST_SQL(HA_SCHEMA_TRY),
 										   [HA_EXTENSION_UPDATE] = REQUEST_SQL(HA_SCHEMA_UPDATE),
 										   [HA_EXTENSION_INSTALL] = REQUEST_SQL(HA_SCHEMA_INSTALL)};
 	static char result[HA_SCHEMA_RESULT_SIZE];
@@ -76,7 +77,7 @@ ha_versions_visit_databases(HaReach *reach, const HaStatus *leader, HaExtensionA
 	HaDatabase *databases = ha_databases_list(reach, member, fault);
 	bool ok = databases != NULL;
 	bool changes = action == HA_EXTENSION_UPDATE || action == HA_EXTENSION_INSTALL;
-	HaUs limit_us = reach->limit_us + (changes ? HA_SCHEMA_UPDATE_LIMIT_MS * HA_US_PER_MS : 0);
+	HaUs limit_us = reach->limit_us + (action != HA_EXTENSION_CHECK ? HA_SCHEMA_UPDATE_LIMIT_MS * HA_US_PER_MS : 0);
 
 	for (const HaDatabase *database = databases; ok && database->oid != 0; database++)
 	{

@@ -23,6 +23,7 @@ extern bool ha_versions_are_mixed(const HaVersions *versions, const HaConfig *co
 typedef enum HaExtensionAction
 {
 	HA_EXTENSION_CHECK,
+	HA_EXTENSION_TRY, /* the update, and roll it back */
 	HA_EXTENSION_UPDATE,
 	HA_EXTENSION_INSTALL /* or update, in the databases that take connections */
 } HaExtensionAction;

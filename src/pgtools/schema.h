@@ -32,15 +32,19 @@
 	" END $$"
 
 /*
- * As the members' role: DO LANGUAGE (one of these three) 'OID of a database' (upgrade/server/extension_update.h). The
+ * As the members' role: DO LANGUAGE (one of these four) 'OID of a database' (upgrade/server/extension_update.h). The
  * setting then has the extension's former version, and a line for each warning.
  */
 #define HA_SCHEMA_CHECK "pg_haops_check_extension"
+#define HA_SCHEMA_TRY "pg_haops_try_extension"
 #define HA_SCHEMA_UPDATE "pg_haops_update_extension"
 #define HA_SCHEMA_INSTALL "pg_haops_install_extension"
 #define HA_SCHEMA_RESULT "haops_update.result"
 #define HA_SCHEMA_RESULT_SIZE 65536
 #define HA_SCHEMA_UPDATE_LIMIT_MS 600000
+
+/* With this setting on, the update script leaves out what a rollback would not undo. */
+#define HA_SCHEMA_TRIAL "haops_update.trial"
 
 #define HA_SCHEMA_HOME_SQL "SELECT coalesce(current_setting('pg_haops.database', true), current_database())"
 #define HA_SCHEMA_VERSION_SQL "SELECT extversion FROM pg_extension WHERE extname = 'pg_haops'"

@@ -9,12 +9,13 @@
 
 #include "common/process.h"
 #include "pgtools/schema.h"
+#include "upgrade/removed_names.h"
 
 #define VERSION_SQL \
 	"SET exit_on_error = off; SET lock_timeout = '10s'; SET client_min_messages = warning; " HA_SCHEMA_VERSION_SQL
 
 /* The update script refuses what it cannot keep, so trying it finds every obstacle. */
-#define TRIAL_SQL "BEGIN; " HA_SCHEMA_UPDATE_SQL "; ROLLBACK"
+#define TRIAL_SQL "BEGIN; SET LOCAL " HA_SCHEMA_TRIAL " = on; " HA_SCHEMA_UPDATE_SQL "; ROLLBACK"
 
 /* A pass visits each database once. */
 typedef struct Pass
@@ -64,7 +65,7 @@ visit_database(const HaReach *reach, const Pass *pass, HaDatabase *database)
 	if (pass->action == HA_EXTENSION_INSTALL)
 		application = "pg_haops install-extension";
 	conn = ha_pgconn_open(ha_databases_target(reach, NULL, database->name, application), &why);
-	if (pass->action != HA_EXTENSION_CHECK)
+	if (pass->action != HA_EXTENSION_TRY)
 		ha_pgconn_tell_notices(conn, (HaTeller){report_warning, database->label});
 	ok = ha_pgconn_value(ha_pgconn_session(conn, reach->limit_us), HA_SQL(VERSION_SQL), version, sizeof(version), &why);
 	if (ok && pass->sql != NULL && (pass->action == HA_EXTENSION_INSTALL || is_outdated(version)))
@@ -130,9 +131,9 @@ report_database(void *self, const HaDatabase *database, const char *version, con
 check_all(HaReach *reach, const HaStatus *leader, const char *sql, const char *verb, HaFault *fault)
 {
 	Tally tally = {.verb = verb};
-	Pass pass = {HA_EXTENSION_CHECK, sql, .is_quiet = verb == NULL, report_database, &tally};
+	Pass pass = {HA_EXTENSION_TRY, sql, .is_quiet = verb == NULL, report_database, &tally};
 
-	if (!run_pass(reach, leader, &pass, fault))
+	if (!ha_removed_names_check(reach, leader, sql == NULL, fault) || !run_pass(reach, leader, &pass, fault))
 		return false;
 	if (tally.failures > 0)
 		return ha_fault(fault, "fix the cause shown above, then run this again",

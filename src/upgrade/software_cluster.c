@@ -12,6 +12,7 @@
 #include "pgtools/login.h"
 #include "pgtools/member_query.h"
 #include "upgrade/extensions.h"
+#include "upgrade/removed_names.h"
 #include "upgrade/software_parts.h"
 
 #define OPENING_S 60
@@ -99,10 +100,10 @@ check_rolling(const HaUpgrade *upgrade, const Survey *survey, HaFault *fault)
 		return ha_fault(fault, "restart the servers yourself, then run this again",
 						"a rolling upgrade needs at least two nodes and a witness");
 
-	/* Only the new library knows what the update needs, so an old leader cannot check the databases. */
+	/* Only the new library knows what the update needs, so an old leader cannot try it. */
 	if (runs_this_version(&survey->leader))
 		return ha_extensions_check(upgrade->reach, &survey->leader, fault);
-	return true;
+	return ha_removed_names_check(upgrade->reach, &survey->leader, true, fault);
 }
 
 static void

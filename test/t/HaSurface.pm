@@ -37,7 +37,7 @@ SQL
 sub listed { return split /\n/, HaBackup::read_file('test/surface.txt') }
 
 # The lines of the last release that this version has removed on purpose, each with an upgrade step in the changelog.
-sub removed { return split /\n/, HaBackup::read_file('test/surface-removed.txt') }
+sub removed { return split /\n/, HaBackup::read_file('src/upgrade/removed_names.txt') }
 
 sub json_keys
 {

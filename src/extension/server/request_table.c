@@ -74,6 +74,7 @@ static const Request requests[] = {
 	{"pg_haops_stop", MEMBERS, .carry_out = ha_planned_stop_carry_out},
 	{"pg_haops_event", MEMBERS, .carry_out = ha_reported_event_record},
 	{HA_SCHEMA_CHECK, MEMBERS, .carry_out = ha_extension_update_check},
+	{HA_SCHEMA_TRY, MEMBERS, .carry_out = ha_extension_update_try},
 	{HA_SCHEMA_UPDATE, MEMBERS, .carry_out = ha_extension_update_update},
 	{HA_SCHEMA_INSTALL, MEMBERS, .carry_out = ha_extension_update_create},
 	{HA_MAJOR_CHECK_ORDER, MEMBERS, .carry_out = ha_major_order_carry_out},

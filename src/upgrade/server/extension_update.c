@@ -21,11 +21,18 @@
 #include "utils/snapmgr.h"
 #include "utils/timeout.h"
 
+typedef enum Action
+{
+	READ_VERSION,
+	TRY_UPDATE, /* and roll it back */
+	UPDATE,
+	INSTALL
+} Action;
+
 typedef struct UpdateJob
 {
 	Oid database;
-	bool update;
-	bool install; /* with neither, it only reads the version */
+	Action action;
 	bool done;
 	char version[NAMEDATALEN]; /* before the update; empty = not installed */
 	char error[1024];
@@ -83,38 +90,40 @@ ha_extension_update_main(Datum arg)
 	before_shmem_exit(stop_collecting, 0);
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
-	ha_workers_visit(own_job->database, own_job->install || own_job->update ? "10s" : "1s", BGWORKER_BYPASS_ALLOWCONN);
+	ha_workers_visit(own_job->database, own_job->action == READ_VERSION ? "1s" : "10s", BGWORKER_BYPASS_ALLOWCONN);
 	ha_workers_begin_session("pg_haops upgrade");
 	SetConfigOption("lock_timeout", "10s", PGC_SUSET, PGC_S_SESSION);
 	SetConfigOption("log_min_messages", "warning", PGC_SUSET, PGC_S_SESSION);
+	if (own_job->action == TRY_UPDATE)
+		SetConfigOption(HA_SCHEMA_TRIAL, "on", PGC_USERSET, PGC_S_SESSION);
 	SetCurrentStatementStartTimestamp();
 	StartTransactionCommand();
 	enable_timeout_after(STATEMENT_TIMEOUT, HA_SCHEMA_UPDATE_LIMIT_MS);
 	PushActiveSnapshot(GetTransactionSnapshot());
 	version = ha_catalog_version();
 	strlcpy(own_job->version, version != NULL ? version : "", sizeof(own_job->version));
-	if (own_job->install)
+	if (own_job->action == INSTALL)
 		execute(HA_SCHEMA_INSTALL_SQL);
-	else if (own_job->update && ha_catalog_needs_update())
+	else if (own_job->action != READ_VERSION && ha_catalog_needs_update())
 		execute(HA_SCHEMA_UPDATE_SQL);
 	PopActiveSnapshot();
-	CommitTransactionCommand();
+	if (own_job->action == TRY_UPDATE)
+		AbortCurrentTransaction();
+	else
+		CommitTransactionCommand();
 	own_job->done = true;
 }
 
 /* ---- The request ---- */
 
 static void
-run_job(Oid database, bool update, bool install)
+run_job(Oid database, Action action)
 {
 	dsm_segment *segment = dsm_create(sizeof(UpdateJob), 0);
 	UpdateJob *job = dsm_segment_address(segment);
 	BackgroundWorkerHandle *handle;
 
-	*job = (UpdateJob){.database = database,
-					   .update = update,
-					   .install = install,
-					   .error = "the background worker exited unexpectedly"};
+	*job = (UpdateJob){.database = database, .action = action, .error = "the background worker exited unexpectedly"};
 	handle = ha_workers_start(HA_WORKER_UPGRADE, UInt32GetDatum(dsm_segment_handle(segment)));
 	if (handle == NULL)
 		ereport(ERROR, errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED), errmsg("no background worker is free"),
@@ -130,17 +139,23 @@ run_job(Oid database, bool update, bool install)
 void
 ha_extension_update_check(const char *database)
 {
-	run_job(atooid(database), false, false);
+	run_job(atooid(database), READ_VERSION);
+}
+
+void
+ha_extension_update_try(const char *database)
+{
+	run_job(atooid(database), TRY_UPDATE);
 }
 
 void
 ha_extension_update_update(const char *database)
 {
-	run_job(atooid(database), true, false);
+	run_job(atooid(database), UPDATE);
 }
 
 void
 ha_extension_update_create(const char *database)
 {
-	run_job(atooid(database), false, true);
+	run_job(atooid(database), INSTALL);
 }

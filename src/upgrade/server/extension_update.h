@@ -9,8 +9,9 @@
 
 #include "runtime/server/compat.h"
 
-/* These functions carry out the three requests. `database` is an OID as text. */
+/* These functions carry out the requests. `database` is an OID as text. */
 extern void ha_extension_update_check(const char *database);
+extern void ha_extension_update_try(const char *database);
 extern void ha_extension_update_update(const char *database);
 extern void ha_extension_update_create(const char *database);
 

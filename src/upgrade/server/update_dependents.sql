@@ -151,7 +151,7 @@ CREATE PROCEDURE haops_update.drop_old_objects() LANGUAGE plpgsql AS $$
 DECLARE
 	objects pg_catalog.text[] := ARRAY(SELECT haops_update.bind_dependents());
 	rules pg_catalog.text[] := ARRAY(SELECT haops_update.broken_rules());
-	hint pg_catalog.text := 'Change or drop them, and update again. See "Removed names" in the upgrade reference.';
+	hint pg_catalog.text := 'Change or drop them, and update again. See "Removed names" in docs/reference/upgrade.md.';
 	detail pg_catalog.text;
 	statement pg_catalog.text;
 BEGIN
@@ -162,7 +162,7 @@ BEGIN
 	END IF;
 	IF objects || rules <> '{}' THEN
 		RAISE 'cannot update pg_haops because your views or rules use names that version @VERSION@ does not have'
-			USING ERRCODE = 'dependent_objects_still_exist', DETAIL = array_to_string(objects || rules, E'\n'),
+			USING ERRCODE = 'dependent_objects_still_exist', DETAIL = array_to_string(objects || rules, '; '),
 				HINT = hint;
 	END IF;
 	BEGIN
@@ -176,7 +176,8 @@ BEGIN
 	EXCEPTION WHEN dependent_objects_still_exist THEN
 		GET STACKED DIAGNOSTICS detail = PG_EXCEPTION_DETAIL;
 		RAISE 'cannot update pg_haops because other objects depend on its old definitions' USING ERRCODE = SQLSTATE,
-			DETAIL = replace(detail, 'haops_update.', 'haops.'), HINT = 'Drop them, update, and create them again.';
+			DETAIL = replace(replace(detail, 'haops_update.', 'haops.'), E'\n', '; '),
+			HINT = 'Drop them, update, and create them again.';
 	END;
 END
 $$;

@@ -257,7 +257,7 @@ for my $release (grep { $_->[0] =~ /^1[.][0-3]$/ && $_->[1] ne 'eb54adda' } @rel
 			CREATE VIEW harmless AS SELECT rule FROM haops.alerts;
 			CREATE FUNCTION by_type() RETURNS SETOF haops.alerts LANGUAGE sql AS 'TABLE haops.alerts'});
 		my $error = $db->error($update);
-		is(join(', ', $error =~ /^(?:DETAIL: +)?((?:view|alert rule) \S+):/mg),
+		is(join(', ', $error =~ /(?:DETAIL: +|; )((?:view|alert rule) \S+):/mg),
 			'view public."投递", view public.by_column, alert rule by_column, alert rule by_star', 'all are named');
 		is(scalar($error =~ /DISABLE TRIGGER written/), $release != $releases[-1], 'with a way to change a rule');
 		is($db->do("SELECT extversion, to_regclass('by_column') FROM pg_extension WHERE extname = 'pg_haops'"),

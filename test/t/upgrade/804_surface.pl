@@ -1,6 +1,6 @@
 # The public surface is what test/surface.txt says; and stored formats of a later version are refused.
 #
-# A line that is missing breaks users' programs: bring it back, or move it to test/surface-removed.txt.
+# A line that is missing breaks users' programs: bring it back, or move it to src/upgrade/removed_names.txt.
 # Add new lines with
 #     LC_ALL=C sort -u -o test/surface.txt test/surface.txt build/log/tap/log/surface.txt
 use strict;

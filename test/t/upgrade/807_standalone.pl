@@ -26,6 +26,22 @@ $servers->install(qw(n1 n2));
 my $postmaster = $servers->postmaster('n1');
 like($servers->command('n1', 'upgrade'), qr/^1 .*still runs pg_haops $old.*restart the server/s,
 	'a server with the old library must be restarted');
+subtest 'removed names are found under the old library' => sub
+{
+	my $db = $servers->session('n1', dbname => '商店');
+
+	$db->do(q{CREATE VIEW "阻塞" AS SELECT held_up, episode FROM haops.blockers, haops.alerts;
+		CREATE VIEW harmless AS SELECT rule FROM haops.alerts;
+		CREATE FUNCTION checks() RETURNS bigint RETURN (SELECT count(*) FROM haops.inspect_checks());
+		SET client_min_messages = error;
+		INSERT INTO haops.alert_rule (name, query) VALUES ('mine', 'SELECT B.HELD_UP AS value FROM haops.blockers b')});
+	my $said = $servers->command('n1', qw(upgrade --dry-run));
+	like($said, qr/^1 .*does not have: 2; nothing was changed/s, 'the dry run fails');
+	like($said, qr/商店: view public."阻塞" uses haops.alerts.episode, haops.blockers.held_up$/m, 'it names a view');
+	like($said, qr/商店: function public.checks[(][)] uses haops.inspect_checks$/m, 'a function');
+	like($said, qr/商店: alert rule mine mentions haops.blockers.held_up;/, 'and a rule');
+	$db->do('DROP VIEW "阻塞"; DROP FUNCTION checks; DELETE FROM haops.alert_rule WHERE NOT is_default');
+};
 like($servers->command('n1', qw(upgrade --dry-run)), qr/^0 .*restart it first.*商店: the extension would be updated/s,
 	'a dry run shows both steps');
 is(versions() . ' ' . $servers->postmaster('n1'), "$old $old - $postmaster", 'and nothing has changed');

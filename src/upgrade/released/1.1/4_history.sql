@@ -53,4 +53,6 @@ SELECT 'FUNCTION', schema, successor, NULL, '', grantor, is_grantable, 'EXECUTE'
 FROM haops_update.privilege, unnest('{history, history_member, statement_costs}'::text[]) AS successor
 WHERE granted AND (schema, name) = ('haops_internal', 'needs_samples');
 
-INSERT INTO haops_update.later_step (name) VALUES ('haops_update.move_history');
+-- The history is in files, so a rollback would not undo this.
+INSERT INTO haops_update.later_step (name)
+SELECT 'haops_update.move_history' WHERE current_setting('haops_update.trial', true) IS DISTINCT FROM 'on';
