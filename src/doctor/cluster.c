@@ -106,7 +106,7 @@ check_versions(const Answers *answers, HaFindings *findings)
 
 	if (ha_versions_are_mixed(&answers->versions, &answers->cluster.config, list, sizeof(list)))
 		ha_findings_add(findings, HA_FINDING_WARN, HA_VERSIONS_MIXED_HINT, "mixed versions of pg_haops: %s", list);
-	else if (strverscmp(answers->cluster.software, HA_VERSION) < 0)
+	else if (strcmp(answers->cluster.software, HA_VERSION) != 0)
 		ha_findings_add(findings, HA_FINDING_WARN, HA_VERSIONS_MIXED_HINT,
 						"this program is pg_haops %s, but the members run %s", HA_VERSION, answers->cluster.software);
 	else if (answers->versions.incompatible == 0)

@@ -19,10 +19,11 @@ note_database(void *self, const HaDatabase *database, const char *version, const
 {
 	Survey *survey = self;
 
-	if (fault == NULL && version[0] != '\0' && strverscmp(version, survey->software) < 0 &&
+	if (fault == NULL && version[0] != '\0' && strcmp(version, survey->software) != 0 &&
 		survey->findings->count < HA_FINDINGS_MAX / 2)
 		ha_findings_add(survey->findings, HA_FINDING_WARN, "run pg_haops upgrade",
-						"the extension is outdated in database %s: it has version %s", database->label, version);
+						"the extension in database %s has version %s, but the leader runs %s", database->label, version,
+						survey->software);
 }
 
 /* The extension in pg_haops.database has all databases watched. */
@@ -48,7 +49,7 @@ void
 ha_doctor_databases(HaReach *reach, const HaStatus *status, HaFindings *findings)
 {
 	const HaMember *leader = ha_config_member(&status->config, status->id);
-	bool sound = status->role == HA_ROLE_LEADER && strverscmp(status->software, "1.1") >= 0;
+	bool sound = status->role == HA_ROLE_LEADER;
 
 	/* In an emergency nobody should wait for a login. */
 	for (int i = 0; i < findings->count; i++)

@@ -6,7 +6,7 @@
  *
  * The file has two slots of HA_BOUND_SLOT_SIZE bytes, written in turn; the valid one with the higher sequence number
  * counts. A slot is, little-endian: magic 8, format u32, sequence u64, incarnation 16, bound 40, left early u8 (R56),
- * zeros, CRC32C u32. Release 1.1 writes zero for that flag, and ignores it.
+ * zeros, CRC32C u32. A file of release 1.1 has zero for that flag.
  * Without a valid slot the member has no bound until it hears a leader.
  */
 #ifndef HA_MEMBER_BOUND_FILE_H

@@ -100,7 +100,7 @@ ha_notifier_put_request(void *data, size_t size, const HaNotifierRequest *reques
 	ha_put_u32(&writer, (uint32_t) request->json_bytes);
 	ha_put_bytes(&writer, request->json, request->json_bytes);
 
-	/* An older server ends here, so this needs no new layout. */
+	/* A request without a page ends here. */
 	if (request->page[0] != '\0')
 		ha_put_text(&writer, request->page, sizeof(request->page));
 	return writer.bad ? 0 : writer.used;

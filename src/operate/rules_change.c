@@ -35,17 +35,13 @@ ha_rules_change_is_first(const char *ledger, const char *changes)
 static PGresult *
 try_on(const HaReach *reach, const HaMember *member, const char *ledger, HaFault *fault)
 {
-	PGresult *result = ha_pgconn_query(
+	return ha_pgconn_query(
 		ha_member_target(&reach->contact.key, member),
 		HA_SQL_LITERALS("DO LANGUAGE pg_haops_try_rules $1; SELECT current_setting('" HA_LEDGER_RULES_DIFFER
 						"')::bool, current_setting('" HA_LEDGER_LOCKED_OUT
 						"'), current_setting('" HA_LEDGER_RULES_REMOVED "', true)",
 						ledger),
 		fault);
-
-	if (result == NULL)
-		ha_member_explain_unknown_request(member, fault);
-	return result;
 }
 
 /* Standbys know the leader's clients too, so a client or a rule is named for the first node only. */

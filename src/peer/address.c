@@ -56,12 +56,6 @@ ha_address_is_name(const char *host)
 }
 
 bool
-ha_address_has_name(const HaMember *member)
-{
-	return ha_address_is_name(member->peer_host) || ha_address_is_name(member->sql_host);
-}
-
-bool
 ha_address_can_change(const char *host)
 {
 	return ha_address_is_name(host) && strcmp(host, "localhost") != 0 && strcmp(host, "localhost.") != 0 &&
@@ -213,14 +207,5 @@ ha_address_public(const struct sockaddr *address)
 		return public_ip4(ntohl(((const struct sockaddr_in *) address)->sin_addr.s_addr));
 	if (address->sa_family == AF_INET6)
 		return public_ip6(((const struct sockaddr_in6 *) address)->sin6_addr.s6_addr);
-	return false;
-}
-
-bool
-ha_address_any_name(const HaConfig *config)
-{
-	for (uint32_t i = 0; i < config->member_count; i++)
-		if (ha_address_has_name(&config->member[i]))
-			return true;
 	return false;
 }

@@ -19,10 +19,8 @@ extern bool ha_address_split(const char *text, char host[HA_HOST_SIZE], uint16_t
 /* Why that text was refused, as the rest of a sentence about it. */
 extern const char *ha_address_error(const char *text);
 
-/* Is it a well-formed host name? Has the member one? Peer protocol 2 has IP addresses only. */
+/* Is it a well-formed host name? */
 extern bool ha_address_is_name(const char *host);
-extern bool ha_address_has_name(const HaMember *member);
-extern bool ha_address_any_name(const HaConfig *config);
 
 /* A name other than localhost, which is always 127.0.0.1. */
 extern bool ha_address_can_change(const char *host);

@@ -4,6 +4,7 @@
 #include "peer/legacy_peer.h"
 
 #include <poll.h>
+#include <string.h>
 #include <sys/socket.h>
 
 #include "common/mac.h"
@@ -11,6 +12,12 @@
 
 #define STEP_MS 250
 #define NONCE_BYTES 32
+
+bool
+ha_legacy_peer_is_supported(const HaStatus *status)
+{
+	return strcmp(status->software, HA_LEGACY_PEER_RELEASE) == 0;
+}
 
 bool
 ha_legacy_peer_is_frame(const void *bytes, size_t count)

@@ -84,21 +84,21 @@ ha_link_receive(HaLinkData *link)
 }
 
 HaFrameError
-ha_link_frame(const HaLinkData *link, size_t *length)
+ha_link_frame(const HaLinkData *link, size_t offset, size_t *length)
 {
-	HaFrameError error = ha_frame_length(link->in, link->in_used, link->in_size, length);
+	HaFrameError error = ha_frame_length(link->in + offset, link->in_used - offset, link->in_size, length);
 
-	if (error == HA_FRAME_OK && *length > link->in_used)
+	if (error == HA_FRAME_OK && *length > link->in_used - offset)
 		*length = 0;
 	return error;
 }
 
 void
-ha_link_consume(HaLinkData *link, size_t length)
+ha_link_consume(HaLinkData *link, size_t offset, size_t length)
 {
-	assert(length <= link->in_used);
+	assert(offset + length <= link->in_used);
 	link->in_used -= length;
-	memmove(link->in, link->in + length, link->in_used);
+	memmove(link->in + offset, link->in + offset + length, link->in_used - offset);
 }
 
 /* ---- Sending ---- */

@@ -17,6 +17,7 @@ typedef enum HaLinkState
 	HA_LINK_CONNECTING, /* outgoing: TCP's handshake */
 	HA_LINK_SECURING,	/* that of TLS */
 	HA_LINK_GREETING,	/* outgoing: HELLO sent; incoming: waits for HELLO */
+	HA_LINK_ASKING,		/* waits for the status of a member with protocol 3 (legacy_peer.h) */
 	HA_LINK_READY,
 	HA_LINK_DOOMED /* to be closed and freed at the end of the turn */
 } HaLinkState;
@@ -35,6 +36,7 @@ typedef struct HaLinkData
 	HaUs ready_us;		/* when it became READY */
 	HaUs heard_us;		/* last authentic frame */
 	bool two_way;		/* the other end has it READY, too: it has answered, or sent a frame */
+	bool incompatible;	/* it has ended because of the release at the other end */
 	HaUs end_us;		/* of a witness that was removed, 0 = none */
 	HaUs half_us;		/* since when half a frame lies in `in`, 0 = none */
 	bool watches_write; /* epoll is asked for EPOLLOUT */
@@ -73,11 +75,11 @@ extern HaLinkResult ha_link_secure(HaLinkData *link);
 /* Reads one record of TLS, or as much of it as there is room for. */
 extern HaLinkResult ha_link_receive(HaLinkData *link);
 
-/* The first whole frame that was received: HA_FRAME_OK with *length = 0 when there is none yet. */
-extern HaFrameError ha_link_frame(const HaLinkData *link, size_t *length);
+/* The whole frame at this offset of what was received: HA_FRAME_OK with *length = 0 when there is none yet. */
+extern HaFrameError ha_link_frame(const HaLinkData *link, size_t offset, size_t *length);
 
-/* Removes it from the buffer. */
-extern void ha_link_consume(HaLinkData *link, size_t length);
+/* Removes a frame from the buffer. */
+extern void ha_link_consume(HaLinkData *link, size_t offset, size_t length);
 
 /* Sends a frame of the handshake: all at once, or the link is broken. */
 extern HaLinkResult ha_link_send_small(HaLinkData *link, const uint8_t *bytes, size_t length);

@@ -139,14 +139,37 @@ consume(HaOperator *op, size_t length)
 
 /* ---- Connecting ---- */
 
+/* This function marks the fault that is already written. */
 static bool
-incompatible(const HaOperator *op, unsigned version, HaFault *fault)
+incompatible(HaFault *fault)
+{
+	fault->code = HA_FAULT_PEER_PROTOCOL;
+	return false;
+}
+
+static bool
+refuse_protocol(const HaOperator *op, unsigned version, HaFault *fault)
 {
 	ha_fault_lasting(fault, HA_OPERATOR_PROTOCOL_HINT,
 					 "%s uses peer protocol %u, but pg_haops %s supports only %d to %d", op->address, version,
 					 HA_VERSION, HA_FRAME_VERSION_MIN, HA_FRAME_VERSION_MAX);
-	fault->code = HA_FAULT_PEER_PROTOCOL;
-	return false;
+	return incompatible(fault);
+}
+
+[[nodiscard]] static bool
+check_release(HaOperator *op, HaFault *fault)
+{
+	HaStatus status;
+
+	if (!ha_is_protocol_3(op->session.version))
+		return true;
+	if (!ha_operator_status(op, &status, op->deadline_us - ha_clock_now().mono_us, fault))
+		return false;
+	if (ha_legacy_peer_is_supported(&status))
+		return true;
+	ha_fault_lasting(fault, HA_OPERATOR_PROTOCOL_HINT, "%s runs pg_haops %s, which is incompatible with pg_haops %s",
+					 op->address, status.software, HA_VERSION);
+	return incompatible(fault);
 }
 
 static bool
@@ -163,14 +186,14 @@ greet(HaOperator *op, HaFault *fault)
 		bool dropped = result == 0 || errno == ECONNRESET;
 
 		if (!again(op, result, POLLIN, fault))
-			return dropped && ha_legacy_peer_answers(&op->peer, &op->self.key) && incompatible(op, 1, fault);
+			return dropped && ha_legacy_peer_answers(&op->peer, &op->self.key) && refuse_protocol(op, 1, fault);
 	}
 	if (!send_bytes(op, ha_session_hello(&op->session, op->out), fault) || !receive_frame(op, &length, fault))
 		return false;
 	error = ha_session_confirm(&op->session, &op->self, op->in, length);
 	consume(op, length);
 	if (error == HA_FRAME_REFUSED_VERSION)
-		return incompatible(op, op->session.offered_version, fault);
+		return refuse_protocol(op, op->session.offered_version, fault);
 	return error == HA_FRAME_OK ||
 		ha_fault_lasting(fault, NULL, "the handshake with %s failed: %s", op->address, ha_frame_error_text(error));
 }
@@ -241,7 +264,8 @@ ha_operator_open(const HaKey *key, const HaPlace *place, HaUs limit_us, HaFault 
 	op->self.identity.incarnation = place->caller;
 	if (!ha_uuid_equal(&place->caller, &place->witness))
 		op->self.witness[0] = place->witness;
-	if (connect_to(op, place, limit_us, fault) && greet(op, fault) && is_expected(op, place, fault))
+	if (connect_to(op, place, limit_us, fault) && greet(op, fault) && is_expected(op, place, fault) &&
+		check_release(op, fault))
 		return op;
 	ha_operator_close(op);
 	return NULL;
@@ -350,13 +374,6 @@ ha_operator_request(HaOperator *op, const HaRequest *request, HaReply *reply, Ha
 	HaReader body;
 	size_t length;
 
-	if (op->session.version < 3 &&
-		(request->kind == HA_REQUEST_ADD_MEMBER || request->kind == HA_REQUEST_SET_ADDRESS) &&
-		ha_address_has_name(&request->member))
-	{
-		*reply = (HaReply){.answer = HA_ANSWER_TOO_OLD}; /* it would store the name, and never resolve it */
-		return true;
-	}
 	numbered.number = ++op->number;
 	ha_operator_account(numbered.asker);
 	ha_put_request(&writer, &numbered);

@@ -177,8 +177,9 @@ ha_peers_set_keys(HaPeers *peers, const HaKey *key, const HaKey *also, HaLink li
 	for (uint32_t i = 0; i < peers->link_count; i++)
 	{
 		HaLinkData *other = peers->link[i];
+		bool has_greeted = other->state == HA_LINK_ASKING || other->state == HA_LINK_READY;
 
-		if (other->id != link && (other->outgoing ? other->session.tls != NULL : other->state == HA_LINK_READY))
+		if (other->id != link && (other->outgoing ? other->session.tls != NULL : has_greeted))
 			apply_keys(peers, other);
 	}
 }

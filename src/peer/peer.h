@@ -113,6 +113,9 @@ extern HaSet ha_peers_reached_by(const HaPeers *peers);
 /* Members without a connection whose machine answers, but has nothing listening on their port. */
 extern HaSet ha_peers_stopped(const HaPeers *peers);
 
+/* Members that were running when they were last called, but whose release is incompatible with this one. */
+extern HaSet ha_peers_incompatible(const HaPeers *peers);
+
 /* Members of the configuration with which every working connection is by the second key: to forget it would cut them
  * off. */
 extern HaSet ha_peers_only_by_second_key(const HaPeers *peers);

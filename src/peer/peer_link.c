@@ -9,6 +9,7 @@
 #include <sys/epoll.h>
 
 #include "common/path.h"
+#include "peer/legacy_peer.h"
 
 #define TEXT_SIZE 256
 #define RECORDS_MAX 16		  /* from one connection in one turn */
@@ -126,6 +127,7 @@ ha_peer_doom(HaPeers *peers, HaLinkData *link)
 			peers->now_us - link->ready_us > (HaUs) peers->heartbeat_interval_ms * HA_US_PER_MS;
 
 		target->link = 0;
+		target->incompatible = link->incompatible;
 		if (lasted)
 			target->back_off_us = BACK_OFF_FIRST_US;
 		target->retry_us = peers->now_us + target->back_off_us;
@@ -181,6 +183,7 @@ say_refusal(HaPeers *peers, const HaLinkData *link, HaFrameError error)
 void
 ha_peer_cut(HaPeers *peers, HaLinkData *link, HaFrameError error)
 {
+	link->incompatible = error == HA_FRAME_REFUSED_VERSION;
 	if (link->outgoing)
 		say_refusal(peers, link, error);
 	else
@@ -196,6 +199,8 @@ ha_peer_lost(HaPeers *peers, HaLinkData *link, int error)
 
 	if (error == EKEYREJECTED)
 		ha_peer_cut(peers, link, HA_FRAME_BAD_KEY);
+	else if (error == EPROTONOSUPPORT)
+		ha_peer_cut(peers, link, HA_FRAME_REFUSED_VERSION);
 	else if (link->outgoing)
 		ha_peer_say_target(peers, link, why);
 	else if (link->state != HA_LINK_READY && (link->in_used > 0 || error != 0))
@@ -266,8 +271,11 @@ take_frames(HaPeers *peers, HaLinkData *link, int *frames)
 	while (link->state != HA_LINK_DOOMED)
 	{
 		size_t length;
-		HaFrameError error = ha_link_frame(link, &length);
+		HaFrameError error;
 
+		if (link->state == HA_LINK_ASKING && !ha_peer_take_release(peers, link))
+			break;
+		error = ha_link_frame(link, 0, &length);
 		if (error != HA_FRAME_OK)
 		{
 			ha_peer_cut(peers, link, error);
@@ -280,7 +288,7 @@ take_frames(HaPeers *peers, HaLinkData *link, int *frames)
 			take_frame(peers, link, length);
 		else
 			ha_peer_greeted(peers, link, length);
-		ha_link_consume(link, length);
+		ha_link_consume(link, 0, length);
 	}
 	if (link->in_used == 0)
 		link->half_us = 0;
@@ -346,21 +354,7 @@ ha_peer_serve(HaPeers *peers, HaLinkData *link, uint32_t events)
 
 /* ---- The handshake ---- */
 
-/* Room for whole frames, and into the circle of those that are heard. */
-static bool
-make_ready(HaPeers *peers, HaLinkData *link)
-{
-	if (!ha_link_grow(link))
-	{
-		ha_peer_lost(peers, link, ENOMEM);
-		return false;
-	}
-	link->state = HA_LINK_READY;
-	link->ready_us = peers->now_us;
-	link->heard_us = peers->now_us;
-	link->two_way = link->outgoing;
-	return true;
-}
+static void settle(HaPeers *peers, HaLinkData *link);
 
 /* ---- The side that connected ---- */
 
@@ -377,23 +371,24 @@ ha_peer_greet(HaPeers *peers, HaLinkData *link)
 static void
 take_hello_reply(HaPeers *peers, HaLinkData *link, size_t length)
 {
-	HaPeerTarget *target = &peers->target[link->member];
 	HaFrameError error = ha_session_confirm(&link->session, &peers->self, link->in, length);
 
 	if (error != HA_FRAME_OK)
-	{
 		ha_peer_cut(peers, link, error);
-		return;
-	}
-	if (!make_ready(peers, link))
-		return;
+	else
+		settle(peers, link);
+}
+
+static void
+note_reached(HaPeers *peers, const HaLinkData *link)
+{
+	HaPeerTarget *target = &peers->target[link->member];
+
 	if (target->complained)
 		ha_peer_say(peers, HA_TOPIC_UP + link->member, HA_SEVERITY_INFO, "connected to member %s at %s", target->name,
 					link->address);
 	target->complained = false;
 	target->refused = HA_FRAME_OK;
-	if (peers->handlers.up != NULL)
-		peers->handlers.up(peers->handlers.self, link->member);
 }
 
 /* ---- The side that accepted ---- */
@@ -458,7 +453,6 @@ take_hello(HaPeers *peers, HaLinkData *link, size_t length)
 {
 	uint8_t reply[HA_FRAME_HELLO_MAX];
 	HaFrameError error = ha_session_accept(&link->session, &peers->self, link->in, length);
-	HaPeerTarget *target;
 
 	if (error == HA_FRAME_OK && !has_room(peers, &link->session))
 		error = HA_FRAME_REFUSED_FULL;
@@ -470,14 +464,105 @@ take_hello(HaPeers *peers, HaLinkData *link, size_t length)
 	if (link->state == HA_LINK_DOOMED)
 		return;
 	link->member = link->session.other.id;
-	if (!make_ready(peers, link) || link->member == 0)
+	settle(peers, link);
+}
+
+/* ---- Both sides ---- */
+
+/* Into the circle of those that are heard. */
+static void
+make_ready(HaPeers *peers, HaLinkData *link)
+{
+	HaPeerTarget *target = &peers->target[link->member];
+
+	link->state = HA_LINK_READY;
+	link->ready_us = peers->now_us;
+	link->heard_us = peers->now_us;
+	link->two_way = link->outgoing;
+	if (link->member == 0)
 		return;
-	replace_older(peers, link);
-	target = &peers->target[link->member];
-	if (target->wanted && target->link == 0)
-		target->retry_us = peers->now_us; /* what reaches us can be reached again: do not wait */
+	target->incompatible = false;
+	if (link->outgoing)
+		note_reached(peers, link);
+	else
+	{
+		replace_older(peers, link);
+		if (target->wanted && target->link == 0)
+			target->retry_us = peers->now_us; /* what reaches us can be reached again: do not wait */
+	}
 	if (peers->handlers.up != NULL)
 		peers->handlers.up(peers->handlers.self, link->member);
+}
+
+static void
+ask_release(HaPeers *peers, HaLinkData *link)
+{
+	uint8_t bytes[HA_FRAME_HEAD_BYTES];
+	HaWriter writer = ha_writer(bytes, sizeof(bytes));
+
+	link->state = HA_LINK_ASKING;
+	ha_session_begin(&link->session, HA_FRAME_STATUS, &writer);
+	if (ha_link_send_small(link, bytes, ha_frame_end(&writer)) != HA_LINK_OK)
+		ha_peer_lost(peers, link, errno);
+}
+
+/* Both ends have agreed on a protocol. A program cannot be asked for its release. */
+static void
+settle(HaPeers *peers, HaLinkData *link)
+{
+	if (!ha_link_grow(link))
+		ha_peer_lost(peers, link, ENOMEM);
+	else if (link->member != 0 && ha_is_protocol_3(link->session.version))
+		ask_release(peers, link);
+	else
+		make_ready(peers, link);
+}
+
+static HaFrameError
+judge_release(HaReader *body)
+{
+	HaStatus status;
+
+	ha_get_status(body, &status);
+	if (!ha_reader_done(body))
+		return HA_FRAME_BAD_BODY;
+	if (!ha_legacy_peer_is_supported(&status))
+		return HA_FRAME_REFUSED_VERSION;
+	return HA_FRAME_OK;
+}
+
+bool
+ha_peer_take_release(HaPeers *peers, HaLinkData *link)
+{
+	HaFrameHead head = {0};
+	HaFrameError error = HA_FRAME_OK;
+	HaReader body;
+	size_t offset = 0;
+	size_t length = 0;
+
+	while (error == HA_FRAME_OK && head.type != HA_FRAME_STATUS_R)
+	{
+		offset += length;
+		error = ha_link_frame(link, offset, &length);
+		if (error != HA_FRAME_OK)
+			break;
+		if (length != 0)
+			error = ha_session_open(&link->session, link->in + offset, length, &head, &body);
+		else if (link->in_used == link->in_size)
+			error = HA_FRAME_BAD_ORDER;
+		else
+			return false;
+	}
+	if (error == HA_FRAME_OK)
+		error = judge_release(&body);
+	if (error != HA_FRAME_OK)
+	{
+		ha_peer_cut(peers, link, error);
+		return false;
+	}
+	ha_link_consume(link, offset, length);
+	make_ready(peers, link);
+	return link->state == HA_LINK_READY;
 }
 
 void

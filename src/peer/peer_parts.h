@@ -57,6 +57,7 @@ typedef struct HaPeerTarget
 	bool complained;	  /* that it can't be reached */
 	HaFrameError refused; /* the refusal that was complained of, since it could be reached last */
 	bool port_closed;	  /* its machine refused the last connection */
+	bool incompatible;	  /* the last connection has ended because of its release */
 } HaPeerTarget;
 
 struct HaPeers
@@ -140,6 +141,12 @@ extern void ha_peer_greet(HaPeers *peers, HaLinkData *link);
 
 /* A whole frame has come on a connection that is not READY. */
 extern void ha_peer_greeted(HaPeers *peers, HaLinkData *link, size_t length);
+
+/*
+ * Looks for the status on a connection that is ASKING, and returns true if that has made it READY. The member takes it
+ * for ready already, so the frames that it has sent before stay in the buffer, and are taken afterwards.
+ */
+extern bool ha_peer_take_release(HaPeers *peers, HaLinkData *link);
 
 /* Two that speak as one member at the same time are reported (S51). Asked for each frame from a member. */
 extern void ha_peer_watch_duplicates(HaPeers *peers, const HaLinkData *link);

@@ -157,6 +157,19 @@ ha_peers_stopped(const HaPeers *peers)
 }
 
 HaSet
+ha_peers_incompatible(const HaPeers *peers)
+{
+	HaSet incompatible = 0;
+
+	for (HaId id = 1; id <= HA_ID_MAX; id++)
+	{
+		if (peers->target[id].wanted && peers->target[id].incompatible)
+			incompatible |= ha_set_of(id);
+	}
+	return incompatible;
+}
+
+HaSet
 ha_peers_only_by_second_key(const HaPeers *peers)
 {
 	HaUs idle_us = 2 * (HaUs) peers->election_timeout_ms * HA_US_PER_MS; /* no lease rests on such a one */

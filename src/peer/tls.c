@@ -156,7 +156,7 @@ find_key(SSL *ssl, const char *offered, unsigned char *secret, unsigned size)
 
 /* ---- Connections ---- */
 
-/* OpenSSL may lack X25519 in FIPS mode. Release 1.0 knows nothing else. */
+/* OpenSSL may lack X25519 in FIPS mode. */
 static bool
 set_groups(SSL_CTX *made)
 {
@@ -331,7 +331,5 @@ ha_tls_uses(const HaTls *tls, const HaKey *key)
 const char *
 ha_tls_error_text(int error)
 {
-	if (error == EPROTONOSUPPORT)
-		return "the peer runs an older pg_haops with peer protocol 1: stop all members to upgrade";
 	return error == EPROTO ? "the peer does not use the pg_haops peer protocol" : strerror(error);
 }

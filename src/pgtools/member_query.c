@@ -52,14 +52,6 @@ ha_member_target(const HaKey *key, const HaMember *member)
 	return target;
 }
 
-void
-ha_member_explain_unknown_request(const HaMember *member, HaFault *fault)
-{
-	if (ha_fault_has_sqlstate(fault, HA_SQLSTATE_UNDEFINED_OBJECT))
-		ha_fault(fault, "install this version of pg_haops on that member, and run pg_haops upgrade",
-				 "%s runs an older version of pg_haops", member->name);
-}
-
 #define PIECE_BYTES (18 * 1024 * 1024) /* a login for each: a usual segment is one. A multiple of 3, for base 64 */
 #define TEXT_BYTES ((size_t) PIECE_BYTES / 3 * 4 + 16)
 

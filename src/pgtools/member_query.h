@@ -26,9 +26,6 @@ extern HaPgTarget ha_member_target(const HaKey *key, const HaMember *member);
 /* A command calls this with its --timeout, so that no such query waits longer. */
 extern void ha_member_shorten_limit(HaUs limit_us);
 
-/* If a request has failed because the member does not know it, this function says that the member is too old. */
-extern void ha_member_explain_unknown_request(const HaMember *member, HaFault *fault);
-
 /* Copies a file of that size from its data directory, durably. One that is missing is no fault, and is not written. */
 extern bool
 ha_member_copy_file(const HaMemberLogin *login, const char *from, uint32_t size, const char *to, HaFault *fault);

@@ -141,7 +141,6 @@ extern bool ha_pgconn_verifier(const char *password, char *verifier, size_t size
 /* ---- libpq's last error as a fault, on one line. Both functions return false; `conn` may be NULL ---- */
 
 #define HA_SQLSTATE_INSUFFICIENT_PRIVILEGE "42501"
-#define HA_SQLSTATE_UNDEFINED_OBJECT "42704"
 #define HA_SQLSTATE_TOO_MANY_CONNECTIONS "53300"
 #define HA_SQLSTATE_OBJECT_IN_USE "55006"
 #define HA_SQLSTATE_CANNOT_CONNECT_NOW "57P03"

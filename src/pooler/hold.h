@@ -46,7 +46,7 @@ extern bool ha_hold_end(HaHold *hold, HaFault *fault);
 /* This function is the process that owns the pause: `pg_haops pooler --hold`, with a socket to the command. */
 extern bool ha_hold_keep(int socket, HaFault *fault);
 
-/* This function reads the leader's pg_haops.poolers. A release without that setting has none. */
+/* This function reads the leader's pg_haops.poolers. */
 extern bool ha_hold_read_setting(const HaKey *key, const HaStatus *leader, HaPoolerList *list, HaFault *fault);
 
 #endif

@@ -13,7 +13,7 @@
 #define HA_POOLERS_MAX 16
 #define HA_POOLER_VALUE_SIZE 256
 #define HA_POOLERS_SETTING_SIZE 8192
-#define HA_POOLERS_SETTING_SQL "SELECT current_setting('pg_haops.poolers', true)"
+#define HA_POOLERS_SETTING_SQL "SELECT current_setting('pg_haops.poolers')"
 
 /* The keys before HA_POOLER_FILE are options of libpq. */
 typedef enum HaPoolerKey

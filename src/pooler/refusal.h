@@ -9,7 +9,7 @@
 #include "common/fault.h"
 #include "status/pure/cluster_event.h"
 
-/* The core never gives this answer to a switchover, and members of all releases can pass it on. */
+/* The core never gives this answer to a switchover, so it can mean this. */
 #define HA_ANSWER_POOLER_REFUSED HA_ANSWER_INVALID
 
 #define HA_POOLER_LOGIN_HINT "check the entry in pg_haops.poolers, its password file, and the pooler's admin_users"

@@ -15,7 +15,7 @@
 /* An election that is older than this is not why the agent has started. */
 #define RECENT_US (60 * HA_SECOND_US)
 
-/* The owner of a pause reloads the pooler, unless it is of release 1.2. */
+/* The owner of a pause gets this time to reload the pooler itself. */
 #define OWNER_FIRST_US (500 * HA_US_PER_MS)
 
 /* A connection that was made to the new server just before RECONNECT gets this time to end its transaction. */

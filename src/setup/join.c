@@ -269,8 +269,6 @@ check_config(HaJoin *join, HaFault *fault)
 	member->flags |= join->dead.flags;
 	if (join->given->priority < 0 && join->given->dead == NULL)
 		resume_former_place(join, leader);
-	if ((member->flags & HA_MEMBER_NO_VOTE) && strverscmp(join->leader.software, "1.1") < 0)
-		return ha_fault(fault, NULL, "%s", ha_answer_text(HA_ANSWER_TOO_OLD));
 	return ha_newcomer_is_unique(&join->leader.config, member, join->dead.id, fault);
 }
 

@@ -13,7 +13,7 @@
 #define ORIGIN_FILE "pg_haops.restored"
 #define RECOVERED "recovered"
 
-/* A leader of release 1.2 has saved no list, but its other facts tell all except the channels' names. */
+/* A backup of release 1.2 has no list, but its other facts tell all except the channels' names. */
 static HaPath
 protection_of(const HaSaved *saved, bool had_backup_server)
 {

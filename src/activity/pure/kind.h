@@ -24,12 +24,12 @@ typedef enum HaActivityKind
 	HA_ACTIVITY_LOCKS,
 	HA_ACTIVITY_DATABASES,
 	HA_ACTIVITY_TEXTS,
-	HA_ACTIVITY_ERRORS, /* Release 1.1 skips this kind and the following ones. */
+	HA_ACTIVITY_ERRORS,
 	HA_ACTIVITY_DDL,
 	HA_ACTIVITY_PLANS,
 	HA_ACTIVITY_CONNECTIONS,
 	HA_ACTIVITY_TABLES,
-	HA_ACTIVITY_LISTS, /* Release 1.2 skips this kind. Its rows are described in activity/list.h. */
+	HA_ACTIVITY_LISTS, /* Its rows are described in activity/list.h. */
 	HA_ACTIVITY_KINDS
 } HaActivityKind;
 

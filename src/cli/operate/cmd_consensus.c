@@ -94,7 +94,7 @@ drop_arbiter(const HaEtcdOptions *where, HaFault *fault)
 
 /* ---- To etcd ---- */
 
-/* `arbiter`: each server must be able to use it; 0 = each member only has to answer and be new enough. */
+/* `arbiter`: each server must be able to use it; 0 = each member only has to answer. */
 static bool
 check_members(HaSet arbiter, HaFault *fault)
 {
@@ -111,9 +111,6 @@ check_members(HaSet arbiter, HaFault *fault)
 		if (!ha_contact_member(&reach.contact, member, &own, HA_CONTACT_ONE_US, fault))
 			return ha_fault(fault, "start that member, or remove it with pg_haops leave --member", "%s does not answer",
 							member->name);
-		if (strverscmp(own.software, "1.1") < 0)
-			return ha_fault(fault, "upgrade that member first", "%s runs pg_haops %s, which cannot use etcd",
-							member->name, own.software);
 		if ((arbiter & ~own.reaches) != 0)
 			return ha_fault(fault,
 							"check that every server can connect to etcd, and has the files named in the options",

@@ -81,10 +81,7 @@ find_running(HaSet *running, HaFault *fault)
 		else if (send_order(member, "check", fault))
 			*running |= ha_set_of(member->id);
 		else
-		{
-			ha_member_explain_unknown_request(member, fault);
 			return ha_fault_prefix(fault, "no node was stopped: ");
-		}
 	}
 	return true;
 }

@@ -47,8 +47,6 @@ set_vote(const char *name, bool votes, HaFault *fault)
 	member = ha_reach_named(&status.config, name, fault);
 	if (member == NULL)
 		return false;
-	if (strverscmp(status.software, "1.1") < 0) /* it would close the connection */
-		return ha_fault(fault, NULL, "%s", ha_answer_text(HA_ANSWER_TOO_OLD));
 	request.member.id = member->id;
 	if (!ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, fault) ||
 		!ha_reach_await_vote(&reach, request.member.id, votes, &status, fault))

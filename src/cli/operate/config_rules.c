@@ -101,8 +101,6 @@ read_from(const HaChange *change, const HaMember *member, HaAuthFileKind kind, b
 		ha_auth_rules_extract(file, with_shared, copy);
 	else if (result != NULL)
 		ha_fault(fault, NULL, "out of memory");
-	else
-		ha_member_explain_unknown_request(member, fault);
 	free(file);
 	PQfreemem(bytes);
 	PQclear(result);

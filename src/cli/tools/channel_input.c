@@ -32,7 +32,7 @@ add_value(HaChannelFile *file, const char *key, const char *value, HaFault *faul
 	if (file->length > 0 && end[-1] != '\n')
 		*end++ = '\n';
 	end = stpcpy(stpcpy(end, key), " = ");
-	/* Release 1.0 knows no quotes, and one of its nodes may get a copy. */
+	/* A value is quoted only if it must be, as a person would write it. */
 	if (strpbrk(value, "'\"# ") == NULL)
 		end = stpcpy(end, value);
 	else

@@ -43,8 +43,6 @@ ha_channel_server_open(HaChannelServer *server, const HaReach *reach, const HaMe
 	if (!ha_pgconn_value(ha_pgconn_session(server->conn, server->limit_us), HA_SQL(KNOWS_SQL), reply, sizeof(reply),
 						 fault))
 		ha_fault_prefix(fault, "%s: ", server->name);
-	else if (reply[0] != 't' && member != NULL)
-		ha_fault(fault, NULL, "%s runs an older pg_haops: see pg_haops upgrade", server->name);
 	else if (reply[0] != 't')
 		ha_fault(fault, "add pg_haops to shared_preload_libraries, and restart the server",
 				 "the server has not loaded this version of pg_haops");

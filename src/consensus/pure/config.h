@@ -21,7 +21,7 @@
 #define HA_MEMBER_DATA 0x1		 /* has a PostgreSQL data directory; without it: a witness */
 #define HA_MEMBER_NEVER_SYNC 0x2 /* it is not taken into the synchronous set */
 #define HA_MEMBER_CLONE_FROM 0x4 /* as a standby it is copied in the leader's place */
-#define HA_MEMBER_NO_VOTE 0x8	 /* it votes only while it leads or takes over (R47); needs protocol 3 */
+#define HA_MEMBER_NO_VOTE 0x8	 /* it votes only while it leads or takes over (R47) */
 #define HA_MEMBER_ARBITER 0x10	 /* a witness whose state lies in etcd (arbiter.h); it has no address */
 #define HA_MEMBER_TAGS (HA_MEMBER_NEVER_SYNC | HA_MEMBER_CLONE_FROM) /* what an operator changes */
 

@@ -28,7 +28,7 @@ extern bool ha_loss_require_all(HaNode *node);
 
 /*
  * The LSN that a majority requires of every successor. 0 = none is known yet; HA_LSN_MAX = there is no bound, because
- * it is off or commits are synchronous. A voter of a release without the bound counts as if it had confirmed it.
+ * it is off or commits are synchronous.
  */
 extern HaLsn ha_loss_required_lsn(const HaNode *node);
 

@@ -143,7 +143,6 @@ typedef struct HaSummary
 	uint32_t blocks;
 	bool primary; /* its PostgreSQL is out of recovery */
 
-	/* From protocol 3 on. */
 	uint64_t missing_bytes; /* acknowledged WAL that it lacks, if that bars it from an election (R45); else 0 */
 	HaSet unreachable;		/* members to which it has no connection */
 } HaSummary;
@@ -161,7 +160,7 @@ typedef struct HaMessage
 	union
 	{
 		uint32_t priority;
-		HaId heir; /* A heartbeat names the member whose replay a switchover waits for. Release 1.2 ignores it. */
+		HaId heir; /* A heartbeat names the member whose replay a switchover waits for. */
 	};
 	HaRefusal refusal;
 	HaToken token;
@@ -177,7 +176,6 @@ typedef struct HaMessage
 	uint32_t summary_count;	  /* <= HA_MEMBERS_MAX */
 	const HaSummary *summary; /* as config */
 
-	/* From protocol 3 on. */
 	HaLossBound bound;	/* the sender's */
 	HaPosition awaited; /* of a resignation: what the others wait for (R46) */
 	HaLsn received_lsn; /* of a candidate: ha_node_received() */

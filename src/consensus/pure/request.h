@@ -27,7 +27,7 @@ typedef enum HaRequestKind
 	HA_REQUEST_FREEZE,
 	HA_REQUEST_PARTITION,
 
-	/* For the core, from protocol 3 on. */
+	/* For the core. */
 	HA_REQUEST_SET_VOTE, /* member.id; of member.flags HA_MEMBER_NO_VOTE */
 	HA_REQUEST_GO_BACK	 /* member.id (R59); for the leader, or for that member if there is no leader */
 } HaRequestKind;
@@ -60,7 +60,7 @@ typedef enum HaAnswer
 	HA_ANSWER_DENIED,		 /* whoever asks has only a witness's key */
 	HA_ANSWER_MISCONFIGURED, /* a switchover restarts the leader's server, which would not start */
 	HA_ANSWER_TWO_KEYS,		 /* a new member would know one of them, and not understand all members */
-	HA_ANSWER_TOO_OLD		 /* a member might not be able to read the new configuration */
+	HA_ANSWER_TOO_OLD		 /* only from a leader of release 1.3, which has not heard the protocol of every member */
 } HaAnswer;
 
 /* Why the server ends its part: the reason for a resignation. */

@@ -4,7 +4,7 @@
  *	R60	In asynchronous mode the leader asks the voters for a sign of life soon after each commit. It acknowledges
  *		nothing while so many of them have left a question unanswered that the rest is no majority.
  *
- * The question is a heartbeat, or a pre-vote that nobody can grant. Members of every release answer such a pre-vote, it
+ * The question is a heartbeat, or a pre-vote that nobody can grant. Every member answers such a pre-vote, it
  * restarts no election timeout, and etcd is only read for it. A quarter of pg_haops.silence_limit lies between two
  * questions. A voter has the other three quarters, and two of its round trips, to say anything.
  */

@@ -5,8 +5,6 @@
 
 #include <stdio.h>
 
-#include "peer/address.h"
-
 /* True when the request is on its way to the leader. */
 static bool
 pass_on(HaEngine *engine, const HaRequest *request)
@@ -39,31 +37,6 @@ ask_server(HaEngine *engine, const HaRequest *request, uint64_t number)
 	if (answer == HA_ANSWER_DONE)
 		ha_effects_trail(engine, request);
 	ha_answer_give(engine, number, answer, 0);
-}
-
-/*
- * Protocol 2 has neither host names nor HA_MEMBER_NO_VOTE. Before their first use the leader must have heard the
- * version of every member that keeps its vote: an old one would be missing from the majority.
- */
-static bool
-needs_upgrade(const HaEngine *engine, const HaRequest *request)
-{
-	const HaNode *node = &engine->node;
-	HaSet others = ha_config_members(&node->hard.config) & ~ha_set_of(node->hard.id) &
-		~ha_config_arbiter(&node->hard.config);
-
-	if (!ha_role_leads(node->role))
-		return request->kind == HA_REQUEST_SET_VOTE && ha_set_has(engine->protocol_2, node->leader);
-	if ((request->kind == HA_REQUEST_ADD_MEMBER || request->kind == HA_REQUEST_SET_ADDRESS) &&
-		ha_address_has_name(&request->member) &&
-		(others & (ha_address_any_name(&node->hard.config) ? engine->protocol_2 : ~engine->protocol_3)) != 0)
-		return true;
-	if ((request->kind != HA_REQUEST_SET_VOTE && request->kind != HA_REQUEST_ADD_MEMBER) ||
-		!(request->member.flags & HA_MEMBER_NO_VOTE))
-		return false;
-	if (ha_config_no_vote(&node->hard.config) != 0)
-		return (others & engine->protocol_2) != 0;
-	return (others & (engine->protocol_2 | ~(engine->protocol_3 | ha_set_of(request->member.id)))) != 0;
 }
 
 void
@@ -108,11 +81,6 @@ ha_ask_request(HaEngine *engine, HaLink link, const HaRequest *request)
 	if (request->kind == HA_REQUEST_FORCE && link != 0 && !ha_peers_is_local(engine->peers, link))
 	{
 		ha_answer_give(engine, numbered.number, HA_ANSWER_INVALID, 0);
-		return;
-	}
-	if (needs_upgrade(engine, request))
-	{
-		ha_answer_give(engine, numbered.number, HA_ANSWER_TOO_OLD, 0);
 		return;
 	}
 	if (request->kind >= HA_REQUEST_RESTART && request->kind <= HA_REQUEST_PARTITION)

@@ -66,8 +66,6 @@ struct HaEngine
 	char software[HA_STATUS_SOFTWARE_SIZE];
 	HaKeyring keyring;
 	HaMoved moved;
-	HaSet protocol_2;				  /* the members whose last frame had this version */
-	HaSet protocol_3;				  /* the same; also later versions */
 	HaVersion sealed;				  /* the last configuration that this member has sealed */
 	HaUs witness_term_us;			  /* when a witness's higher term was last believed, or an election won */
 	HaUs went_back_us[HA_ID_MAX + 1]; /* until then it is not told again of that member */

@@ -5,7 +5,6 @@
 
 #include "common/pure/foreign_message.h"
 #include "member/engine/engine_parts.h"
-#include "peer/address.h"
 #include "status/pure/event_decode.h"
 
 /* Of a witness's message. Members with data were told themselves, and may know of a later move. */
@@ -134,10 +133,6 @@ take_request(HaEngine *engine, HaLink link, HaReader *body)
 		ha_answer_give(engine, ha_answer_expect(engine, link, &request), HA_ANSWER_DENIED, 0);
 	else if (request.kind == HA_REQUEST_ADD_MEMBER && engine->keyring.two)
 		ha_answer_give(engine, ha_answer_expect(engine, link, &request), HA_ANSWER_TWO_KEYS, 0);
-	else if (request.kind == HA_REQUEST_ADD_MEMBER && ha_before_protocol_3(body->version) &&
-			 (ha_config_no_vote(&engine->node.hard.config) != 0 || ha_config_arbiter(&engine->node.hard.config) != 0 ||
-			  ha_address_any_name(&engine->node.hard.config))) /* it knows no better answer */
-		ha_answer_give(engine, ha_answer_expect(engine, link, &request), HA_ANSWER_INVALID, 0);
 	else
 		ha_ask_request(engine, link, &request);
 	return true;
@@ -193,22 +188,11 @@ take_reply(HaEngine *engine, const HaFrameHead *head, HaReader *body)
 	return true;
 }
 
-static void
-note_protocol(HaEngine *engine, const HaFrameHead *head)
-{
-	HaSet sender = ha_set_of(head->from.id);
-	HaSet old = ha_before_protocol_3(head->version) ? sender : 0;
-
-	engine->protocol_2 = (engine->protocol_2 & ~sender) | old;
-	engine->protocol_3 = (engine->protocol_3 | sender) & ~old;
-}
-
 bool
 ha_frames_take(void *self, HaLink link, const HaFrameHead *head, HaReader *body)
 {
 	if (ha_peers_is_witness(((HaEngine *) self)->peers, link) && ha_distrust_frame(self, head))
 		return true;
-	note_protocol(self, head);
 	switch ((HaFrameType) head->type)
 	{
 		case HA_FRAME_MESSAGE:

@@ -81,6 +81,7 @@ ha_view_status(const HaEngine *engine, HaStatus *status)
 	status->upstream = node->upstream;
 	status->reaches = ha_peers_reaches(engine->peers) | ha_relay_link_reaches(engine);
 	status->reached_by = ha_peers_reached_by(engine->peers) | ha_relay_link_reaches(engine);
+	status->incompatible = ha_peers_incompatible(engine->peers);
 	memcpy(status->etcd_problem, engine->relay.problem, sizeof(status->etcd_problem));
 	status->summary_count = node->summary_count;
 	memcpy(status->summary, node->summary, sizeof(HaSummary) * node->summary_count);

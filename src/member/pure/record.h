@@ -21,7 +21,7 @@
 #include "consensus/pure/node.h"
 
 #define HA_RECORD_SIZE 8192
-#define HA_RECORD_FORMAT 2 /* the layout of 1; written only with flags of members that release 1.0 rejects */
+#define HA_RECORD_FORMAT 2 /* the layout of 1, with a member without a vote or etcd; readers check that */
 #define HA_BINDING_SIZE 32
 
 typedef struct HaBinding

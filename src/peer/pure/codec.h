@@ -36,11 +36,11 @@ typedef struct HaReader
 	uint16_t version; /* as in HaWriter */
 } HaReader;
 
-/* Protocol 3 appends fields to summaries, messages, batches of events and the status. */
+/* Release 1.3 speaks protocol 3. Protocol 4 appends a field to the status. */
 static inline bool
-ha_before_protocol_3(uint16_t version)
+ha_is_protocol_3(uint16_t version)
 {
-	return version != 0 && version < 3;
+	return version == 3;
 }
 
 static inline HaWriter

@@ -154,7 +154,7 @@ ha_put_event_batch(HaWriter *writer, const HaEventBatch *batch)
 	ha_put_u32(writer, batch->count);
 	for (uint32_t i = 0; !writer->bad && i < batch->count; i++)
 		ha_put_event(writer, &batch->record[i]);
-	for (uint32_t i = 0; !ha_before_protocol_3(writer->version) && !writer->bad && i < batch->count; i++)
+	for (uint32_t i = 0; !writer->bad && i < batch->count; i++)
 		put_code(writer, &batch->record[i]);
 	for (uint32_t i = 0; batch->sealed && !writer->bad && i < batch->count; i++)
 		ha_put_bytes(writer, batch->record[i].seal, HA_SEAL_SIZE);
@@ -167,7 +167,7 @@ ha_get_event_batch(HaReader *reader, HaEventBatch *batch)
 	batch->count = ha_get_u32_max(reader, HA_EVENTS_PER_FRAME);
 	for (uint32_t i = 0; i < batch->count; i++)
 		ha_get_event(reader, &batch->record[i]);
-	for (uint32_t i = 0; !ha_before_protocol_3(reader->version) && i < batch->count; i++)
+	for (uint32_t i = 0; i < batch->count; i++)
 		get_code(reader, &batch->record[i]);
 	batch->sealed = !reader->bad && !ha_reader_done(reader);
 	for (uint32_t i = 0; batch->sealed && i < batch->count; i++)

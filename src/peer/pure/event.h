@@ -78,7 +78,7 @@ typedef struct HaEventList
 	HaEventRecord record[HA_EVENTS_KEPT];
 } HaEventList;
 
-/* The stored form, without code and arguments. From protocol 3 on, a batch adds them. */
+/* The stored form, without code and arguments. A batch adds them. */
 extern void ha_put_event(HaWriter *writer, const HaEventRecord *record);
 extern void ha_get_event(HaReader *reader, HaEventRecord *record);
 

@@ -19,9 +19,9 @@ ha_frame_error_text(HaFrameError error)
 {
 	static const char *const text[HA_FRAME_ERROR_COUNT] = {
 		[HA_FRAME_OK] = "no error",
-		[HA_FRAME_REFUSED_VERSION] = "the two sides have no peer protocol version in common",
+		[HA_FRAME_REFUSED_VERSION] = "the two sides have no peer protocol version in common: stop all members to "
+									 "upgrade",
 		[HA_FRAME_REFUSED_CLUSTER] = "the two sides belong to different clusters",
-		[HA_FRAME_REFUSED_SYSTEM] = "the two sides have different PostgreSQL system identifiers",
 		[HA_FRAME_REFUSED_MEMBER] = "a different member listens at this address, or both sides have the same member "
 									"number",
 		[HA_FRAME_REFUSED_FULL] = "too many pg_haops commands are connected",
@@ -76,8 +76,8 @@ ha_answer_text(HaAnswer answer)
 		case HA_ANSWER_TWO_KEYS:
 			return "a key rotation is not finished: run pg_haops rotate-key, then copy the new key";
 		case HA_ANSWER_TOO_OLD:
-			return "host names and members without a vote need pg_haops 1.1 or later on all members: "
-				   "upgrade them, and start those that are down";
+			return "a leader that runs pg_haops 1.3 makes this change only after it has heard from every member: "
+				   "start those that are down";
 	}
 	return "the response is unknown to this version of pg_haops";
 }
@@ -247,14 +247,8 @@ ha_put_summary(HaWriter *writer, const HaSummary *summary)
 	ha_put_term(writer, summary->joined_term);
 	ha_put_position(writer, summary->position);
 	ha_put_u64(writer, summary->replay_lsn);
-
-	/* An older reader computes readiness from the blocks alone. */
-	ha_put_u32(writer,
-			   summary->blocks |
-				   (ha_before_protocol_3(writer->version) && summary->missing_bytes != 0 ? HA_BLOCK_NO_WAL : 0));
+	ha_put_u32(writer, summary->blocks);
 	ha_put_bool(writer, summary->primary);
-	if (ha_before_protocol_3(writer->version))
-		return;
 	ha_put_u64(writer, summary->missing_bytes);
 	ha_put_u32(writer, summary->unreachable);
 }
@@ -271,8 +265,6 @@ ha_get_summary(HaReader *reader, HaSummary *summary)
 	summary->blocks = ha_get_u32(reader);
 	summary->primary = ha_get_bool(reader);
 	reader->bad |= summary->id == 0;
-	if (ha_before_protocol_3(reader->version))
-		return;
 	summary->missing_bytes = ha_get_u64(reader);
 	summary->unreachable = ha_get_u32(reader);
 }
@@ -312,8 +304,6 @@ ha_put_message(HaWriter *writer, const HaMessage *message)
 	ha_put_u32(writer, message->summary_count);
 	for (uint32_t i = 0; i < message->summary_count; i++)
 		ha_put_summary(writer, &message->summary[i]);
-	if (ha_before_protocol_3(writer->version))
-		return;
 	ha_put_loss_bound(writer, &message->bound);
 	ha_put_position(writer, message->awaited);
 	ha_put_u64(writer, message->received_lsn);
@@ -358,8 +348,6 @@ ha_get_message(HaReader *reader, const HaFrameHead *head, HaMessageBox *box)
 	for (uint32_t i = 0; i < message->summary_count; i++)
 		ha_get_summary(reader, &box->summary[i]);
 	message->summary = message->summary_count > 0 ? box->summary : NULL;
-	if (ha_before_protocol_3(reader->version))
-		return;
 	ha_get_loss_bound(reader, &message->bound);
 	message->awaited = ha_get_position(reader);
 	message->received_lsn = ha_get_u64(reader);

@@ -31,8 +31,8 @@
 
 /* Versions of the protocol that this code speaks. The handshake itself is always HA_FRAME_VERSION_HELLO. */
 #define HA_FRAME_VERSION_HELLO 0
-#define HA_FRAME_VERSION_MIN 2
-#define HA_FRAME_VERSION_MAX 3
+#define HA_FRAME_VERSION_MIN 3
+#define HA_FRAME_VERSION_MAX 4
 
 /* Who may send it: i = the side that connected, a = the side that accepted, m = members only, o = the operator too. */
 typedef enum HaFrameType
@@ -56,9 +56,8 @@ typedef enum HaFrameType
 typedef enum HaFrameError
 {
 	HA_FRAME_OK = 0,
-	HA_FRAME_REFUSED_VERSION = 1, /* no version of the protocol in common */
+	HA_FRAME_REFUSED_VERSION = 1, /* no version of the protocol in common, or too old (peer/legacy_peer.h) */
 	HA_FRAME_REFUSED_CLUSTER = 2, /* of another cluster */
-	HA_FRAME_REFUSED_SYSTEM = 3,  /* another PostgreSQL system identifier; sent up to release 1.1 */
 	HA_FRAME_REFUSED_MEMBER = 4,  /* meant for another member, or from one with the receiver's own number */
 	HA_FRAME_REFUSED_FULL = 5,	  /* too many operators at once */
 	HA_FRAME_REFUSED_KEY = 6,	  /* a witness's key, under another name */

@@ -91,28 +91,6 @@ status_valid(const HaStatus *status)
 		text_valid(status->etcd_problem, sizeof(status->etcd_problem));
 }
 
-/* An older program, such as a backup server, would refuse these flags. It sees learners and a witness. */
-#define FLAGS_OF_PROTOCOL_3 ((uint32_t) (HA_MEMBER_NO_VOTE | HA_MEMBER_ARBITER))
-
-static void
-put_config(HaWriter *writer, const HaConfig *config)
-{
-	HaConfig shown = *config;
-
-	for (uint32_t i = 0; i < HA_MEMBERS_MAX && ha_before_protocol_3(writer->version); i++)
-		shown.member[i].flags &= ~FLAGS_OF_PROTOCOL_3;
-	ha_put_config(writer, &shown);
-}
-
-/* No release sends these flags in a status of an older protocol, so a status that has them is damaged. */
-static void
-get_config(HaReader *reader, HaConfig *config)
-{
-	ha_get_config(reader, config);
-	for (uint32_t i = 0; i < config->member_count && ha_before_protocol_3(reader->version); i++)
-		reader->bad |= (config->member[i].flags & FLAGS_OF_PROTOCOL_3) != 0;
-}
-
 void
 ha_put_status(HaWriter *writer, const HaStatus *status)
 {
@@ -156,13 +134,12 @@ ha_put_status(HaWriter *writer, const HaStatus *status)
 		ha_put_summary(writer, &status->summary[i]);
 	ha_put_bool(writer, status->has_config);
 	if (status->has_config)
-		put_config(writer, &status->config);
+		ha_put_config(writer, &status->config);
 	ha_put_history(writer, &status->history);
-	if (!ha_before_protocol_3(writer->version))
-	{
-		ha_put_u32(writer, status->outdated_databases);
-		ha_put_text(writer, status->etcd_problem, sizeof(status->etcd_problem));
-	}
+	ha_put_u32(writer, status->outdated_databases);
+	ha_put_text(writer, status->etcd_problem, sizeof(status->etcd_problem));
+	if (!ha_is_protocol_3(writer->version))
+		ha_put_u32(writer, status->incompatible);
 }
 
 void
@@ -206,13 +183,12 @@ ha_get_status(HaReader *reader, HaStatus *status)
 		ha_get_summary(reader, &status->summary[i]);
 	status->has_config = ha_get_bool(reader);
 	if (status->has_config)
-		get_config(reader, &status->config);
+		ha_get_config(reader, &status->config);
 	ha_get_history(reader, &status->history);
-	if (!ha_before_protocol_3(reader->version))
-	{
-		status->outdated_databases = ha_get_u32(reader);
-		ha_get_text(reader, status->etcd_problem, sizeof(status->etcd_problem));
-	}
+	status->outdated_databases = ha_get_u32(reader);
+	ha_get_text(reader, status->etcd_problem, sizeof(status->etcd_problem));
+	if (!ha_is_protocol_3(reader->version))
+		status->incompatible = ha_get_u32(reader);
 	reader->bad |= !status_valid(status);
 	if (reader->bad)
 		memset(status, 0, sizeof(*status));

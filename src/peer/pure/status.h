@@ -45,8 +45,9 @@ typedef struct HaStatus
 	bool two_keys;				 /* a change of the cluster's key has begun, and not ended */
 	bool lag_limited;			 /* a leader refuses commits, by pg_haops.async_lag_limit */
 	uint32_t pause_left_s;		 /* until a leader ends the pause by itself; 0 = never, or not known */
-	uint32_t outdated_databases; /* of a leader: where the extension is older than the library; protocol 3 */
-	char etcd_problem[HA_STATUS_PROBLEM_SIZE]; /* as this member sees it; empty = none; protocol 3 */
+	uint32_t outdated_databases; /* of a leader: where the extension is older than the library */
+	char etcd_problem[HA_STATUS_PROBLEM_SIZE]; /* as this member sees it; empty = none */
+	HaSet incompatible; /* members that answer, but with which this one has no protocol in common; protocol 4 */
 	char raised[HA_NAME_SIZE];		 /* a setting that is higher than configured, for its WAL's sake; empty = none */
 	char cluster_name[HA_NAME_SIZE]; /* empty = not known */
 

@@ -1,7 +1,7 @@
 /*
  * auth_rules.h: the rules of pg_hba.conf and pg_ident.conf that all nodes share. Pure.
  *
- * The ledger holds the text of each in one comment line, which PostgreSQL and older members pass over:
+ * The ledger holds the text of each in one comment line, which PostgreSQL passes over:
  *
  *     #pg_hba.conf = 'host all all samenet scram-sha-256\n'
  *

@@ -30,7 +30,7 @@
 #define KEPT_FOLDER "unarchived"
 #define STATUS_FOLDER XLOGDIR "/archive_status"
 #define SEGMENT ((HaLsn) wal_segment_size)
-#define UNREPORTED_SEGMENTS 4 /* more than a switchover lets a leader of 1.0 leave behind */
+#define UNREPORTED_SEGMENTS 4 /* WAL of release 1.0 has no progress records; a leader left fewer than these behind */
 #define SPARE_SEGMENTS 16
 #define SLOW_COMMAND_US (500 * HA_US_PER_MS)
 

@@ -65,7 +65,7 @@ recent_rejections(void)
 	return text;
 }
 
-/* A standby of release 1.2 does not know the question, and answers with an empty text. */
+/* A standby that would admit none of these logins answers with an empty text. */
 static bool
 find_admitted(const HaStatus *status, const char *logins, HaEventRecord *event)
 {

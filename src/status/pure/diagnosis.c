@@ -89,6 +89,13 @@ check_connections(const Context *c)
 				add(c, PROBLEM(c, DISCONNECTED, name_of(c, a->id), name_of(c, b->id)));
 }
 
+/* A command finds these members itself. The views and the page have only the word of the member that they run on. */
+static HaSet
+incompatible(const Context *c)
+{
+	return c->input->incompatible | (c->input->status->incompatible & ~c->input->answered);
+}
+
 static void
 check_readiness(const Context *c)
 {
@@ -101,7 +108,7 @@ check_readiness(const Context *c)
 	const HaSummary *leader = ha_status_summary(c->status, c->status->leader);
 	HaProblem *summary = &c->result->summary;
 
-	if (!ha_status_leads(c->status) && c->input->incompatible != 0)
+	if (!ha_status_leads(c->status) && incompatible(c) != 0)
 		*summary = PROBLEM(c, LEADER_UNKNOWN, NULL);
 	else if (ha_readiness_waiting_member(c->status, HA_BLOCK_LEADER_HEARD) != 0)
 		*summary = PROBLEM(c, CUT_OFF, name_of(c, c->status->id), name_of(c, config->leader));
@@ -297,7 +304,7 @@ check_maintenance(const Context *c)
 	const HaStatus *status = c->input->status;
 	const HaStatus *local = c->input->local;
 
-	for (HaSet rest = c->input->incompatible; rest != 0; rest &= rest - 1)
+	for (HaSet rest = incompatible(c); rest != 0; rest &= rest - 1)
 		add(c, PROBLEM(c, INCOMPATIBLE, name_of(c, ha_set_first(rest))));
 	if (status->outdated_databases > 0)
 		add(c, PROBLEM(c, OUTDATED, HA_ARG_INT(status->outdated_databases), status->outdated_databases > 1 ? "s" : ""));
@@ -489,7 +496,7 @@ ha_diagnose(const HaDiagnosisInput *input, HaLanguage language, HaDiagnosis *dia
 	if (led)
 		check_leader(&c);
 	/* Force is never advised while the others may have a leader. */
-	else if (last != NULL && input->incompatible == 0 && diagnosis->summary.code != HA_PROBLEM_CUT_OFF &&
+	else if (last != NULL && incompatible(&c) == 0 && diagnosis->summary.code != HA_PROBLEM_CUT_OFF &&
 			 (!ha_status_hears_leader(c.status) || is_heard_only(c.status)))
 		check_missing_leader(&c, last);
 	for (HaSet rest = ha_config_arbiter(config) != 0 ? ha_config_data(config) : 0; rest != 0; rest &= rest - 1)

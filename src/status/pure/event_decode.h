@@ -1,8 +1,8 @@
 /*
  * event_decode.h: recovers code and arguments from an event's stored form. No other code reads that text.
  *
- * The formats that release 1.0 shares have only the text: protocol 2, the seals for witnesses, the spool, requests to
- * `pg_haops send`, the files "rejoined" and "requests", and the reports of drills. Call this where they are read.
+ * These formats have only the text: the seals for witnesses, the spool, requests to `pg_haops send`,
+ * the files "rejoined" and "requests", and the reports of drills. Call this where they are read.
  */
 #ifndef HA_STATUS_PURE_EVENT_DECODE_H
 #define HA_STATUS_PURE_EVENT_DECODE_H

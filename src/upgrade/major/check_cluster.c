@@ -71,7 +71,6 @@ check_remote(HaReach *reach, const HaMember *member, const char *programs, HaFau
 	ha_pgconn_close(session);
 	if (answered)
 		return read_answer(member, answer, fault);
-	ha_member_explain_unknown_request(member, fault);
 	return ha_fault_prefix(fault, "could not check %s: ", member->name);
 }
 

@@ -167,7 +167,7 @@ for my $time (1 .. 10)
 	my ($type, $refusal, $version) = (unpack(HEAD . 'Cv', read_frame($in)))[ 3, -2, -1 ];
 	die 'the newer member was not refused' if !$refusal;    # its connection would stay open
 	waitpid $pid, 0;
-	is("$type $refusal $version", HELLO_R . ' 1 3', 'S58: a newer member is refused, and told which version is spoken')
+	is("$type $refusal $version", HELLO_R . ' 1 4', 'S58: a newer member is refused, and told which version is spoken')
 	  if $time == 1;
 }
 $cluster->until_logged($leader,

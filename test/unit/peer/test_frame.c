@@ -17,7 +17,7 @@ static HaFrameHead
 sample_head(HaFrameType type)
 {
 	HaFrameHead head = {
-		.version = 1,
+		.version = HA_FRAME_VERSION_MAX,
 		.type = (uint16_t) type,
 		.system_id = UINT64_C(7391823456789012345),
 		.to = 3,

@@ -28,7 +28,7 @@
 static uint8_t frame[HA_FRAME_MAX];
 static uint8_t found[HA_FRAME_MAX];
 static HaWriter writer;
-static uint16_t protocol = 1;
+static uint16_t protocol = HA_FRAME_VERSION_MAX;
 
 static HaWriter *
 begin(HaFrameType type)
@@ -66,8 +66,8 @@ finish(const char *name)
 static void
 test_handshake(void **state)
 {
-	HaHello hello = {1, 3};
-	HaHelloReply reply = {HA_FRAME_REFUSED_VERSION, 1};
+	HaHello hello = {HA_FRAME_VERSION_MIN, HA_FRAME_VERSION_MAX};
+	HaHelloReply reply = {HA_FRAME_REFUSED_VERSION, HA_FRAME_VERSION_MAX};
 
 	(void) state;
 	ha_put_hello(begin(HA_FRAME_HELLO), &hello);
@@ -177,7 +177,7 @@ test_requests(void **state)
 	finish("request_r");
 }
 
-/* Protocol 3 appends fields to these frames, which the fuzzer cannot reach from the seeds of protocol 1. */
+/* Release 1.3 has made these seeds, and must understand the same bytes from this one. */
 static void
 test_protocol_3(void **state)
 {
@@ -185,7 +185,7 @@ test_protocol_3(void **state)
 	test_messages(state);
 	test_status(state);
 	test_events(state);
-	protocol = 1;
+	protocol = HA_FRAME_VERSION_MAX;
 }
 
 int

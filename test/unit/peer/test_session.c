@@ -176,6 +176,11 @@ test_versions_are_negotiated(void **state)
 	assert_int_equal(i.session.version, HA_FRAME_VERSION_MAX);
 	offered.version_min = HA_FRAME_VERSION_MAX + 1;
 	assert_int_equal(greet(2), HA_FRAME_REFUSED_VERSION);
+	offered = (HaHello){2, 3}; /* as release 1.3 does */
+	assert_int_equal(greet(2), HA_FRAME_OK);
+	assert_int_equal(i.session.version, 3);
+	offered = (HaHello){2, 2};
+	assert_int_equal(greet(2), HA_FRAME_REFUSED_VERSION);
 }
 
 static const char words[] = "what the members say";

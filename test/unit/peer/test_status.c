@@ -155,7 +155,7 @@ test_damage_is_seen_or_harmless(void **state)
 	assert_true(count_refused_flips(&status, 3) > 800);
 	sample_config(&status.config);
 	status.history = status.config.history;
-	for (uint16_t version = 1; version <= 3; version++)
+	for (uint16_t version = HA_FRAME_VERSION_MIN; version <= HA_FRAME_VERSION_MAX; version++)
 		assert_true(count_refused_flips(&status, version) > 800);
 }
 

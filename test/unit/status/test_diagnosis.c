@@ -219,6 +219,11 @@ test_no_leader(void **state)
 	assert_string_equal(diagnose(), "no_leader other_key");
 	input.incompatible = 0x2;
 	assert_string_equal(diagnose(), "leader_unknown incompatible");
+
+	/* The views and the page know it from their member, and advise no forced failover either. */
+	input.incompatible = input.other_key = input.answered = 0;
+	status.incompatible = 0x2;
+	assert_string_equal(diagnose(), "leader_unknown incompatible");
 }
 
 int

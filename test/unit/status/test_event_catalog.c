@@ -170,12 +170,12 @@ test_hook_output_stays_out(void **state)
 
 /* False if the receiver refuses it. */
 static bool
-transmit(HaEventRecord *record, uint16_t protocol)
+transmit(HaEventRecord *record)
 {
 	static HaEventBatch batch;
 	uint8_t bytes[1024];
-	HaWriter writer = {.data = bytes, .size = sizeof(bytes), .version = protocol};
-	HaReader reader = {.data = bytes, .version = protocol};
+	HaWriter writer = ha_writer(bytes, sizeof(bytes));
+	HaReader reader = ha_reader(bytes, 0);
 
 	record->key = (HaEventKey){1, 1, 1, 1};
 	batch.count = 1;
@@ -188,19 +188,20 @@ transmit(HaEventRecord *record, uint16_t protocol)
 }
 
 static void
-test_protocols(void **state)
+test_transmission(void **state)
 {
 	HaEventRecord record = HA_EVENT(HA_EV_MEMBER_SILENT, "n3", "7");
 
 	(void) state;
-	assert_true(transmit(&record, 3));
+	assert_true(transmit(&record));
 	assert_true(record.code == HA_EV_MEMBER_SILENT && ha_event_number(&record, 2) == 7);
-	assert_true(transmit(&record, 2));
+	record.code = HA_EV_UNKNOWN; /* as from a witness */
+	assert_true(transmit(&record));
 	assert_int_equal(record.code, HA_EV_UNKNOWN);
 	ha_event_decode(&record);
 	assert_true(record.code == HA_EV_MEMBER_SILENT && ha_event_arg_is(&record, 1, "n3"));
 	record.arg[0].length = 200;
-	assert_false(transmit(&record, 3));
+	assert_false(transmit(&record));
 }
 
 static void
@@ -229,7 +230,7 @@ main(void)
 		cmocka_unit_test(test_discarded_commits_of_old_members),
 		cmocka_unit_test(test_cut_anywhere),
 		cmocka_unit_test(test_hook_output_stays_out),
-		cmocka_unit_test(test_protocols),
+		cmocka_unit_test(test_transmission),
 		cmocka_unit_test(test_newer_release),
 	};
 
