@@ -22,6 +22,7 @@
 #include "status/pure/members.h"
 #include "peer/resolver.h"
 #include "common/clock.h"
+#include "settings/renamed_check.h"
 
 bool
 ha_reach_is_witness(const char *directory)
@@ -217,6 +218,11 @@ ha_reach_would_start(const HaReach *reach, const HaMember *member, HaFault *faul
 	if (!ha_pgconn_value(ha_member_target(&reach->contact.key, member), HA_SQL("SHOW pg_haops.shown_start"), answer,
 						 sizeof(answer), &why))
 		ha_command_say("could not check whether %s would start again: the query to its server failed", member->name);
+	else if (!ha_renamed_check_node(&reach->contact.key, member, &why) && why.lasting)
+	{
+		*fault = why;
+		return false;
+	}
 	else if (strncmp(answer, "ok", 2) == 0 &&
 			 ha_pgconn_value(ha_member_target(&reach->contact.key, member), HA_SQL_LITERALS(HA_LOGIN_TRY_SQL, ""),
 							 rules, sizeof(rules), &why) &&

@@ -17,7 +17,7 @@ typedef struct HaVersions
 /* Asks the members in `which`, other than the one that has given this status. */
 extern void ha_versions_ask(HaReach *reach, const HaStatus *status, HaSet which, HaUs limit_us, HaVersions *versions);
 
-/* True if they differ; `text` is then like "n1 runs version 1.0, n2 runs version 1.1". */
+/* True if they differ; `text` is then like "n1 runs version 1.3, n2 runs version 1.4". */
 extern bool ha_versions_are_mixed(const HaVersions *versions, const HaConfig *config, char *text, size_t size);
 
 typedef enum HaExtensionAction

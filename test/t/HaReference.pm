@@ -103,7 +103,7 @@ sub setting_group
 		etcd => qr/etcd|consensus/,
 		hooks => qr/[.]on_|hook|archive/, alerts => qr/channel|database|language|monitor|_interval|sample|index/);
 
-	return $setting->{short_desc} =~ /^Deprecated/ ? 'deprecated' : $group ? $group->[0] : 'member';
+	return $group ? $group->[0] : 'member';
 }
 
 sub setting_row

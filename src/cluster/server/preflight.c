@@ -35,6 +35,7 @@
 #include "replication/server/unlogged.h"
 #include "replication/server/volumes.h"
 #include "settings/server/own_lines.h"
+#include "settings/server/renamed_lines.h"
 #include "web/server/web_board.h"
 #include "runtime/server/workers.h"
 #include "storage/fd.h"
@@ -367,15 +368,19 @@ ha_preflight_install(void (*renew_files)(char *const *arguments, char *config_di
 		refuse_in_backups(ha_guc_state_directory);
 		refuse_two_keys();
 		refuse_second();
+		ha_renamed_lines_at_start(arguments, true);
 		renew_files(arguments, config_directory);
 		ha_own_lines_follow_at_start(arguments);
 		finish_what_was_begun();
 		ha_extent_refuse_own_wal();
 	}
 	else
+	{
+		ha_renamed_lines_at_start(arguments, false);
 		ereport(LOG,
 				(errmsg("pg_haops: this server is not a member of a cluster, so commits are not fenced"),
 				 errhint("Make it the first member with \"pg_haops create\", or add it with \"pg_haops join\".")));
+	}
 }
 
 /*

@@ -135,7 +135,6 @@ _PG_init(void)
 		return;
 
 	ha_guc_define();
-	ha_legacy_define_settings();
 	ha_guc_sender_define();
 	ha_guc_monitor_define();
 	ha_guc_samples_define();

@@ -23,6 +23,7 @@
 #include "settings/server/guard.h"
 #include "runtime/server/guc.h"
 #include "runtime/server/shmem.h"
+#include "settings/server/renamed_lines.h"
 #include "settings/server/trial_start.h"
 #include "utils/backend_status.h"
 #include "utils/builtins.h"
@@ -288,7 +289,8 @@ void
 ha_ledger_try(const char *text)
 {
 	ha_ledger_hide_statement();
-	ha_trial_start(try_text(text));
+	ha_renamed_lines_refuse_change(text);
+	ha_trial_start(try_text(ha_renamed_lines_in_ledger(text)));
 }
 
 void
@@ -321,7 +323,12 @@ static void
 replay(const char *text, size_t bytes)
 {
 	if (bytes > 0 && text[bytes - 1] == '\0')
-		write_file(text, WARNING);
+	{
+		char *renamed = ha_renamed_lines_in_ledger(text);
+
+		write_file(renamed, WARNING);
+		pfree(renamed); /* The context of recovery is never reset. */
+	}
 }
 
 const HaWalSubject ha_ledger_wal_subject = {HA_LEDGER_RECORD_HEAD, .needs_cluster = true, .replay = replay};

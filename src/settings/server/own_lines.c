@@ -14,6 +14,7 @@
 #include "pgtools/conffile.h"
 #include "pgtools/pure/ledger.h"
 #include "runtime/server/guc.h"
+#include "settings/server/renamed_lines.h"
 #include "settings/server/shown.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
@@ -262,6 +263,7 @@ ha_own_lines_look(bool reloaded)
 
 	if (told != NULL && !reloaded)
 		return;
+	ha_renamed_lines_after_reload();
 	if (follow_libraries())
 		kill(PostmasterPid, SIGHUP);
 	rest = all = ha_own_lines_show();

@@ -12,36 +12,10 @@
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/process.h"
-#include "runtime/server/guc.h"
 #include "runtime/server/workers.h"
-#include "utils/guc.h"
-#include "utils/memutils.h"
 
 #define RENEW_LIMIT_MS 50000
 #define POLL_MS 10
-
-/* Both names share one variable, so they act as two lines for the same setting. */
-static void
-define_alias(const char *name, const char *successor, int *variable, int boot, int min, int max)
-{
-	int configured = *variable;
-
-	*variable = boot;
-	DefineCustomIntVariable(name, MemoryContextStrdup(TopMemoryContext, psprintf("Deprecated name of %s.", successor)),
-							NULL, variable, boot, min, max, PGC_SIGHUP, GUC_UNIT_MS | GUC_NOT_IN_SAMPLE, NULL, NULL,
-							NULL);
-	if (ha_setting(successor)->source != PGC_S_DEFAULT)
-		*variable = configured;
-}
-
-void
-ha_legacy_define_settings(void)
-{
-	define_alias("pg_haops.promise", "pg_haops.election_timeout", &ha_guc_election_timeout_ms,
-				 HA_GUC_ELECTION_TIMEOUT_MS, HA_ELECTION_TIMEOUT_MS_MIN, HA_ELECTION_TIMEOUT_MS_MAX);
-	define_alias("pg_haops.beat", "pg_haops.heartbeat_interval", &ha_guc_heartbeat_interval_ms,
-				 HA_GUC_HEARTBEAT_INTERVAL_MS, 20, HA_ELECTION_TIMEOUT_MS_MAX / 3);
-}
 
 void
 ha_legacy_renew_files(char *const *postmaster_arguments, char *config_directory)

@@ -4,9 +4,6 @@
 #ifndef HA_UPGRADE_SERVER_LEGACY_H
 #define HA_UPGRADE_SERVER_LEGACY_H
 
-/* The old names of two settings. In _PG_init, after the new ones. */
-extern void ha_legacy_define_settings(void);
-
 /*
  * Before anything else of a member starts: has the program renew old files (upgrade/legacy_files.h), and then executes
  * the postmaster again, which has already read them. Returns only if there is nothing to renew.

@@ -185,6 +185,7 @@ is(refusals($leader), 1, 'S58: in one line of the log, however often it comes');
 	kill 'TERM', $pid;
 	$cluster->until_true(sub { !$cluster->lives($pid) }, 'the witness has ended');
 	my ($server, $in, $out) = tls('s_server', '-nocert', '-accept', "127.0.0.1:$port");
+	my $incompatible = "SELECT count(*) FROM haops_internal.cluster_problems('en') WHERE code = 'incompatible'";
 	for (1 .. 6)
 	{
 		my ($cluster_id, $id, $to) = (unpack(HEAD, read_frame($in)))[ 4, 6, 9 ];
@@ -193,6 +194,7 @@ is(refusals($leader), 1, 'S58: in one line of the log, however often it comes');
 	}
 	$cluster->until_logged($leader,
 		qr/could not connect to member w1 at \S+: the two sides have no peer protocol version/, $from);
+	ok($cluster->until_true(sub { $cluster->sql($leader, $incompatible) }, 'it is known'), 'S58: the views name it');
 	is(refusals($leader), 2, 'S58: the other way round, in one line too');
 	is($cluster->until_writable(20), $leader, 'S58: the cluster goes on without it');
 	is(term($leader), $term, 'S58: in the same term');
@@ -200,6 +202,7 @@ is(refusals($leader), 1, 'S58: in one line of the log, however often it comes');
 	waitpid $server, 0;
 	$cluster->start_witness('w1');
 	$cluster->until_logged($leader, qr/connected to member w1/, $from);
+	$cluster->until_true(sub { !$cluster->sql($leader, $incompatible) }, 'the problem is gone');
 	pass('S58: and it is back as soon as it speaks the same version');
 }
 

@@ -1,4 +1,4 @@
-# A cluster and a backup repository of an earlier release are upgraded under load, with failovers both ways.
+# A cluster and a backup repository of the last release are upgraded under load, with failovers both ways.
 # Needs the build of rolling
 use strict;
 use warnings;
@@ -32,14 +32,10 @@ sub kill_leader
 	return $next;
 }
 
-sub refuses_features_of_1_1
+sub old_command
 {
-	my ($member, $when) = @_;
-
-	return if $old ne '1.0';
-	like($cluster->command('n1', 'vote', $member, 'off'), qr/^1 .*1.1 or later/s, "votes stay $when");
-	like($cluster->command('n1', qw(address --member w1=localhost)), qr/^1 .*1.1 or later/s, 'host names wait, too');
-	return;
+	local $ENV{PATH} = HaRelease::path();
+	return $cluster->command(@_);
 }
 
 sub set_up
@@ -52,6 +48,7 @@ sub set_up
 			VALUES ('mine', '1 s', 'x', 'TABLE public.trouble')});
 	$backup->sql($_) for 'CREATE DATABASE "my shop"', 'REVOKE CONNECT ON DATABASE "my shop" FROM PUBLIC';
 	$cluster->session('n1', dbname => 'my shop')->do('CREATE EXTENSION pg_haops');
+	$cluster->run_ok(qw(pg_haops config set pg_haops.beat=400ms --data), $cluster->data('n1'));
 	$backup->start('--drill-every', 'never');
 	$backup->until_good(1);
 	$backup->sql('INSERT INTO t SELECT FROM generate_series(1, 7)');
@@ -67,21 +64,22 @@ sub mix_versions
 	like($cluster->command('n1', $_),
 		qr/mixed versions of pg_haops: n1 runs version $old, n2 runs version $new, w1 runs version $old/,
 		"$_ says so") for qw(status doctor);
-	refuses_features_of_1_1('n2', 'under an old leader');
+	like($cluster->command('n1', qw(config set work_mem=5MB)), qr/^0/, 'the settings change under an old leader');
+	is($cluster->sql('n2', 'SHOW pg_haops.heartbeat_interval'), '400ms', 'and a value under an old name stays in force');
+	like(old_command('n2', 'status'), qr/n2 runs version $new/, 'the old program reads the status of a new node');
 
 	is(kill_leader('n1'), 'n2', 'a new node replaces an old leader, which rejoins');
-	refuses_features_of_1_1('n1', 'beside old members');
+	like(old_command('n1', qw(config set work_mem=6MB)), qr/^0/, 'the old program changes settings on a new leader');
+	like($cluster->command('n1', 'rotate-key'), qr/^0/, 'both releases take a new key');
+	$backup->renew_key;
 	ok(fires('old catalog'), 'the new library evaluates the rules of the old catalog');
 	ok($cluster->until_true(sub { $cluster->command('n1', 'status') =~ /outdated in 2 databases/ }, 'it is known'),
 		'status counts the outdated extensions');
-	like($cluster->command('n1', 'doctor'), qr/outdated in database my shop/, 'doctor names them');
-	if ($old ne '1.0')
-	{
-		$backup->sql(q{INSERT INTO haops.alert_rule (name, databases, summary, query)
-			VALUES ('elsewhere', '{my shop}', 'x', 'SELECT 1 AS value')});
-		ok($backup->until_sql("SELECT state = 'firing' FROM haops.alerts WHERE rule = 'elsewhere'", 'it fires'),
-			'a database with the old catalog stays watched');
-	}
+	like($cluster->command('n1', 'doctor'), qr/in database my shop has version $old/, 'doctor names them');
+	$backup->sql(q{INSERT INTO haops.alert_rule (name, databases, summary, query)
+		VALUES ('elsewhere', '{my shop}', 'x', 'SELECT 1 AS value')});
+	ok($backup->until_sql("SELECT state = 'firing' FROM haops.alerts WHERE rule = 'elsewhere'", 'it fires'),
+		'a database with the old catalog stays watched');
 	$cluster->install('w1');
 	$cluster->stop_witness('w1');
 	$cluster->start_witness('w1');
@@ -89,10 +87,31 @@ sub mix_versions
 	return;
 }
 
+# The DBA's own files may be read-only for the server, which then could not carry the value over.
+sub refuse_old_name
+{
+	my $path = $cluster->data('n1') . '/postgresql.conf';
+	my $text = HaBackup::read_file($path);
+	my $line = 1 + ($text =~ tr/\n//);
+	my @servers = map { $cluster->postmaster($_) } $cluster->names;
+
+	HaBackup::write_file($path, "${text}pg_haops.promise = 5s\n");
+	$cluster->sql('n1', 'SELECT pg_reload_conf()');
+	$cluster->until_true(sub { $cluster->sql('n1', 'SHOW pg_haops.promise') eq '5s' }, 'the line is in force');
+	like($cluster->command('n2', $_),
+		qr/^1 .*promise was renamed to pg_haops[.]election_timeout, but n1 sets it in line $line of "\Q$path\E"/s,
+		"$_ names a line with an old name") for qw(upgrade switchover);
+	is_deeply([ map { $cluster->postmaster($_) } $cluster->names ], \@servers, 'before it stops a server');
+	HaBackup::write_file($path, $text);
+	$cluster->sql('n1', $_) for "ALTER SYSTEM SET pg_haops.promise = '4s'", 'SELECT pg_reload_conf()';
+	return;
+}
+
 sub finish_upgrade
 {
 	$cluster->install('n1');
 	$cluster->until_ready('n1');
+	refuse_old_name();
 	$cluster->sql_or_error('n1', 'ALTER EXTENSION pg_haops UPDATE');
 	like($cluster->{error}, qr/still runs an older version/, 'the extension is not updated under the old library');
 	like($cluster->command('n2', qw(upgrade --dry-run)), qr/^0 n1 runs $old and would be restarted/, 'a dry run');
@@ -103,6 +122,8 @@ sub finish_upgrade
 	is($cluster->session('n2', dbname => $_)->do($outdated), 0, "has updated $_") for 'postgres', 'my shop';
 	ok($cluster->until_true(sub { $cluster->command('n1', 'status') !~ /mixed|outdated/ }, 'it is known'),
 		'status agrees');
+	is($cluster->sql('n1', 'SHOW pg_haops.election_timeout; SHOW pg_haops.heartbeat_interval'), "4s\n400ms",
+		'the values of ALTER SYSTEM and of the cluster have their new names');
 	like($cluster->command('n2', 'upgrade'), qr/^0 all nodes/, 'a second one has nothing to do');
 	ok(fires('new catalog'), 'the old rule fires');
 	my $now = $backup->now;

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "pgtools/pure/ledger.h"
+#include "pgtools/pure/renamed.h"
 
 static char ledger[HA_LEDGER_SIZE];
 static char next[HA_LEDGER_SIZE];
@@ -58,10 +59,40 @@ test_old_changes_go_whole(void **state)
 	assert_int_equal(change(changes), -1);
 }
 
+static void
+test_old_names(void **state)
+{
+	static char renamed[3 * HA_LEDGER_SIZE];
+	char changes[100];
+
+	(void) state;
+	ha_renamed_in_file("#pg_haops.beat = 1\n\tPG_HAOPS.Promise=8s # x\npg_haops.beats = 1\npg_haops.beat 1s", renamed);
+	assert_string_equal(
+		renamed, "#pg_haops.beat = 1\n\tpg_haops.election_timeout=8s # x\npg_haops.beats = 1\npg_haops.heartbeat_interval 1s");
+
+	ledger[0] = '\0';
+	assert_int_equal(change("pg_haops.beat = 1s\n"), 1);
+	ha_renamed_in_ledger(ledger, renamed);
+	assert_string_equal(strchr(renamed, '\n') + 1,
+						"pg_haops.settings_version = 0\npg_haops.heartbeat_interval = 1s\n"
+						"#0\ttoday\tpg_haops.heartbeat_interval = 1s\tpg_haops.heartbeat_interval\n");
+
+	/* A full file still fits, and its changes stay whole. */
+	for (int i = 0; i < 700; i++)
+	{
+		snprintf(changes, sizeof(changes), "pg_haops.beat = %d\npg_haops.promise = %d\n", i, i);
+		assert_int_equal(change(changes), 2);
+	}
+	ha_renamed_in_ledger(ledger, renamed);
+	assert_in_range(strlen(renamed), HA_LEDGER_SIZE - 500, HA_LEDGER_SIZE - 1);
+	assert_non_null(strstr(renamed, "\npg_haops.election_timeout = 699\n"));
+	assert_non_null(strstr(strrchr(renamed, '#'), "election_timeout"));
+}
+
 int
 main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(test_changes), cmocka_unit_test(test_old_changes_go_whole)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(test_changes), cmocka_unit_test(test_old_names), cmocka_unit_test(test_old_changes_go_whole)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
