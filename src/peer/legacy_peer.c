@@ -16,7 +16,7 @@
 bool
 ha_legacy_peer_is_supported(const HaStatus *status)
 {
-	return strcmp(status->software, HA_LEGACY_PEER_RELEASE) == 0;
+	return strcmp(status->software, HA_LAST_VERSION) == 0;
 }
 
 bool

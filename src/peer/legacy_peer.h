@@ -12,10 +12,7 @@
 #include "peer/key.h"
 #include "peer/pure/status.h"
 
-/* This is the only release with protocol 3 that is accepted. */
-#define HA_LEGACY_PEER_RELEASE "1.3"
-
-/* This function judges a member that has agreed on protocol 3. */
+/* This function judges a member that has agreed on protocol 3: it must run the last release. */
 extern bool ha_legacy_peer_is_supported(const HaStatus *status);
 
 /* Whether these first bytes of a connection begin a frame in plain text. */
