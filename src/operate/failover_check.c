@@ -78,6 +78,10 @@ survey_members(HaReach *reach, const HaStatus *self, Survey *survey, HaFault *fa
 		HaFault why = {.text = ""};
 		bool answers = ha_contact_member(&reach->contact, member, &status, HA_CONTACT_ONE_US, &why);
 
+		/* The remedy is to finish the upgrade, not to stop that member and force a failover. */
+		if (!answers && why.code == HA_FAULT_PEER_PROTOCOL)
+			return ha_fault(fault, HA_OPERATOR_PROTOCOL_HINT, "%s is running, and may have a leader: %.800s",
+							member->name, why.text);
 		if (!answers && why.lasting)
 			return ha_fault(fault, "if this member was removed, join it again; otherwise stop the other member first",
 							"%s is running, and may have a leader: %.800s", member->name, why.text);

@@ -10,6 +10,7 @@
 #include "common/process.h"
 #include "pgtools/schema.h"
 #include "upgrade/removed_names.h"
+#include "upgrade/version_order.h"
 
 #define VERSION_SQL \
 	"SET exit_on_error = off; SET lock_timeout = '10s'; SET client_min_messages = warning; " HA_SCHEMA_VERSION_SQL
@@ -36,7 +37,7 @@ typedef struct Tally
 static bool
 is_outdated(const char *version)
 {
-	return version[0] != '\0' && strverscmp(version, HA_VERSION) < 0;
+	return version[0] != '\0' && ha_version_is_older(version, HA_VERSION);
 }
 
 /* ---- A standalone server ---- */

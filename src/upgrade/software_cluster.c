@@ -14,6 +14,8 @@
 #include "upgrade/extensions.h"
 #include "upgrade/removed_names.h"
 #include "upgrade/software_parts.h"
+#include "settings/renamed_check.h"
+#include "upgrade/version_order.h"
 
 #define OPENING_S 60
 #define POLL_US (100 * HA_US_PER_MS)
@@ -73,7 +75,7 @@ survey_members(HaReach *reach, Survey *survey, HaFault *fault)
 
 		if (ha_set_has(survey->versions.incompatible, member->id))
 			return ha_fault(fault, HA_OPERATOR_PROTOCOL_HINT, "%s uses an incompatible peer protocol", member->name);
-		if (strverscmp(version, HA_VERSION) > 0)
+		if (ha_version_is_older(HA_VERSION, version))
 			return ha_fault(fault, "run this command with the newer version of pg_haops",
 							"%s runs pg_haops %s, but this program is " HA_VERSION, member->name, version);
 		if ((member->flags & HA_MEMBER_DATA) == 0 || strcmp(version, HA_VERSION) == 0)
@@ -81,7 +83,7 @@ survey_members(HaReach *reach, Survey *survey, HaFault *fault)
 		if (version[0] == '\0')
 			return ha_fault(fault, "start that member, or remove it with pg_haops leave --member", "%s does not answer",
 							member->name);
-		if (!check_installed(reach, member, fault))
+		if (!check_installed(reach, member, fault) || !ha_renamed_check_node(&reach->contact.key, member, fault))
 			return false;
 		survey->outdated |= ha_set_of(member->id);
 	}

@@ -65,11 +65,12 @@ sub mix_versions
 		qr/mixed versions of pg_haops: n1 runs version $old, n2 runs version $new, w1 runs version $old/,
 		"$_ says so") for qw(status doctor);
 	like($cluster->command('n1', qw(config set work_mem=5MB)), qr/^0/, 'the settings change under an old leader');
-	is($cluster->sql('n2', 'SHOW pg_haops.heartbeat_interval'), '400ms', 'and a value under an old name stays in force');
+	is($cluster->sql('n2', 'SHOW pg_haops.heartbeat_interval'), '400ms',
+		'and a value under an old name stays in force');
 	like(old_command('n2', 'status'), qr/n2 runs version $new/, 'the old program reads the status of a new node');
 
 	is(kill_leader('n1'), 'n2', 'a new node replaces an old leader, which rejoins');
-	like(old_command('n1', qw(config set work_mem=6MB)), qr/^0/, 'the old program changes settings on a new leader');
+	like(old_command('n1', qw(config set work_mem=6MB)), qr/^0/, 'the old program configures a new leader');
 	like($cluster->command('n1', 'rotate-key'), qr/^0/, 'both releases take a new key');
 	$backup->renew_key;
 	ok(fires('old catalog'), 'the new library evaluates the rules of the old catalog');

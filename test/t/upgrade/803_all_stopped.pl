@@ -118,7 +118,7 @@ sub upgrade
 	refuse_renewal_without_ssl() if $is_first;
 	$cluster->start($_) for qw(n1 n2);
 	$cluster->start_witness('w1');
-	ok($cluster->until_true(sub { grep { $cluster->log_of($_) =~ /run .?pg_haops upgrade/ } $cluster->names }, 'it asks'),
+	ok($cluster->until_logged($cluster->until_writable, qr/is outdated: run pg_haops upgrade/),
 		'the log asks for the update');
 	my $said = $cluster->command('n1', 'upgrade');
 	like($said, qr/^0 .*was updated from \Q$old\E/s, 'the extension is updated');
@@ -127,8 +127,8 @@ sub upgrade
 	my $leader = $cluster->until_writable;
 	my ($standby) = $cluster->others($leader);
 	$cluster->until_streaming($standby, $leader);
-	is($cluster->sql($leader, 'SELECT usename FROM pg_stat_replication'), 'haops_replicator_2', 'the standby has a new role')
-	  if $is_first;
+	is($cluster->sql($leader, 'SELECT usename FROM pg_stat_replication'), 'haops_replicator_2',
+		'the standby has a new role') if $is_first;
 	return ($leader, $standby);
 }
 
@@ -144,8 +144,9 @@ sub check_kept
 		'a threshold is kept');
 	is($cluster->sql($leader, "SELECT count(*) > 0 FROM haops.alert_history WHERE rule = 'past'"), 't',
 		'the history of alerts opens');
-	is($cluster->sql($leader, "SELECT count(*) > 0 FROM haops.statement_activity('$before'::timestamptz - '1 h'::interval,
-		'$before') AS a WHERE a::text ~ 'AS marked'"), 't', 'and that of statements');
+	is($cluster->sql($leader, "SELECT count(*) > 0 FROM haops.statement_activity(
+		'$before'::timestamptz - '1 h'::interval, '$before') AS a WHERE a::text ~ 'AS marked'"), 't',
+		'and that of statements');
 	return;
 }
 

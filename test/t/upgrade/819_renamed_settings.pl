@@ -26,10 +26,10 @@ sub refusal
 	return "$status $err";
 }
 
-is($cluster->sql('n1', "SELECT count(*) FROM pg_settings WHERE name ~ '^pg_haops[.](promise|beat)'"), 0,
+is($cluster->sql('n1', "SELECT count(*) FROM pg_settings WHERE name IN ('pg_haops.promise', 'pg_haops.beat')"), 0,
 	'the old names are no settings');
 like(join(' ', $cluster->run(qw(pg_haops config set pg_haops.beat=1s --data), $data)),
-	qr/^1 .*pg_haops[.]beat was renamed to pg_haops[.]heartbeat_interval/s, 'config set names the new one');
+	qr/^1 .*pg_haops\.beat was renamed to pg_haops[.]heartbeat_interval/s, 'config set names the new one');
 
 $cluster->stop('n1');
 HaBackup::write_file("$data/included.conf", "# pg_haops.beat was tuned\n  PG_HAOPS.beat=600ms  # here\n");
@@ -37,20 +37,22 @@ append("$data/postgresql.conf", "include 'included.conf'\npg_haops.election_time
 append("$data/postgresql.auto.conf", "pg_haops.promise = '4s'");
 $cluster->start('n1');
 is($cluster->sql('n1', $TIMES), "4s\n600ms", 'a start carries the values over, and the last line still counts');
-is(HaBackup::read_file("$data/included.conf"), "# pg_haops.beat was tuned\n  pg_haops.heartbeat_interval=600ms  # here\n",
-	'only the name changes');
-like($cluster->log_of('n1'), qr/replaced pg_haops[.]beat by its new name \S+ in line 2 of "\S+included[.]conf"/,
+is(HaBackup::read_file("$data/included.conf"),
+	"# pg_haops.beat was tuned\n  pg_haops.heartbeat_interval=600ms  # here\n", 'only the name changes');
+like($cluster->log_of('n1'), qr/replaced pg_haops\.beat by its new name \S+ in line 2 of "\S+included[.]conf"/,
 	'which is logged');
 
 HaBackup::write_file("$data/included.conf", "pg_haops.beat = 800ms\n");
 $cluster->sql('n1', 'SELECT pg_reload_conf()');
-ok($cluster->until_true(sub { $cluster->sql('n1', $TIMES) eq "4s\n800ms" }, 'it is in force'), 'a reload does the same');
+ok($cluster->until_true(sub { $cluster->sql('n1', $TIMES) eq "4s\n800ms" }, 'it is in force'),
+	'a reload does the same');
 
-my $named = qr/pg_haops[.]beat was renamed to pg_haops[.]heartbeat_interval, but is set/;
+my $named = qr/pg_haops\.beat was renamed to pg_haops[.]heartbeat_interval, but is set/;
 HaBackup::write_file($outside, "\npg_haops.beat = 900ms\n");
 HaBackup::write_file("$data/included.conf", "include '$outside'\n");
 $cluster->sql('n1', 'SELECT pg_reload_conf()');
-ok($cluster->until_logged('n1', qr/WARNING: .*$named in line 2 of "\Q$outside\E"/), 'it names a file that is not its own');
+ok($cluster->until_logged('n1', qr/WARNING: .*$named in line 2 of "\Q$outside\E"/),
+	'it names a file that is not its own');
 
 $cluster->stop('n1');
 like(refusal(), qr/^1 .*FATAL: .*$named in line 2 of "\Q$outside\E"/s, 'with which a member does not start');

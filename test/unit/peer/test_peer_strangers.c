@@ -11,6 +11,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "peer/pure/status.h"
 #include "test/unit/support/place.h"
 #include "test/unit/support/sample.h"
 
@@ -298,6 +299,72 @@ test_a_restart_is_not_reported(void **state)
 	ha_session_end(&old_session);
 }
 
+static void
+send_frame(HaSession *session, HaWriter *writer)
+{
+	size_t length = ha_frame_end(writer);
+
+	assert_int_equal(ha_tls_send(session->tls, writer->data, length), length);
+}
+
+/* A member of this release greets with protocol 3, says a number, and then gives its status. */
+static void
+greet_as_release(int fd, const char *release, uint64_t value, HaSession *session)
+{
+	static uint8_t bytes[HA_FRAME_MAX];
+	HaSelf self = place_self(3, 1);
+	HaStatus status = {.id = 3};
+	HaWriter writer = ha_writer(bytes, sizeof(bytes));
+	uint32_t frames = place[0].frames;
+
+	assert_true(ha_session_call(session, &self, fd, 1));
+	WAIT_UNTIL(ha_tls_handshake(session->tls) > 0);
+	ha_session_begin(session, HA_FRAME_HELLO, &writer);
+	ha_put_hello(&writer, &(HaHello){2, 3});
+	send_frame(session, &writer);
+	assert_int_equal(ha_session_confirm(session, &self, bytes, stranger_pull(session, bytes, sizeof(bytes))),
+					 HA_FRAME_OK);
+	writer = ha_writer(bytes, sizeof(bytes));
+	ha_session_begin(session, HA_FRAME_MESSAGE, &writer);
+	ha_put_u64(&writer, value);
+	send_frame(session, &writer);
+	assert_int_equal(stranger_pull(session, bytes, sizeof(bytes)), HA_FRAME_HEAD_BYTES); /* the question */
+	for (int i = 0; i < 5; i++)
+		place_turn(1);
+	assert_int_equal(place[0].frames, frames);
+
+	snprintf(status.software, sizeof(status.software), "%s", release);
+	writer = ha_writer(bytes, sizeof(bytes));
+	ha_session_begin(session, HA_FRAME_STATUS_R, &writer);
+	ha_put_status(&writer, &status);
+	send_frame(session, &writer);
+}
+
+/* Nothing of a member with protocol 3 is heard before its release is known, and nothing of the last one is lost. */
+static void
+test_only_the_last_release_is_heard(void **state)
+{
+	HaSession session;
+	uint32_t frames = place[0].frames;
+	int fd = stranger_connect(&place[0]);
+
+	(void) state;
+	greet_as_release(fd, "1.2", 12, &session);
+	WAIT_UNTIL(stranger_closed(fd, NULL));
+	assert_true(place_logged(&place[0], "stop all members to upgrade"));
+	assert_int_equal(place[0].frames, frames);
+	ha_session_end(&session);
+	close(fd);
+
+	fd = stranger_connect(&place[0]);
+	greet_as_release(fd, HA_LAST_VERSION, 13, &session);
+	WAIT_UNTIL(place[0].value == 13);
+	assert_int_equal(place[0].frames, frames + 1);
+	ha_session_end(&session);
+	close(fd);
+	place_assert_all_well();
+}
+
 int
 main(void)
 {
@@ -312,6 +379,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_no_descriptors_left, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_a_copy_is_reported, place_setup, place_teardown),
 		cmocka_unit_test_setup_teardown(test_a_restart_is_not_reported, place_setup, place_teardown),
+		cmocka_unit_test_setup_teardown(test_only_the_last_release_is_heard, place_setup, place_teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

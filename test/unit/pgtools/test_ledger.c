@@ -68,7 +68,8 @@ test_old_names(void **state)
 	(void) state;
 	ha_renamed_in_file("#pg_haops.beat = 1\n\tPG_HAOPS.Promise=8s # x\npg_haops.beats = 1\npg_haops.beat 1s", renamed);
 	assert_string_equal(
-		renamed, "#pg_haops.beat = 1\n\tpg_haops.election_timeout=8s # x\npg_haops.beats = 1\npg_haops.heartbeat_interval 1s");
+		renamed, "#pg_haops.beat = 1\n\tpg_haops.election_timeout=8s # x\n"
+				 "pg_haops.beats = 1\npg_haops.heartbeat_interval 1s");
 
 	ledger[0] = '\0';
 	assert_int_equal(change("pg_haops.beat = 1s\n"), 1);
@@ -92,7 +93,8 @@ test_old_names(void **state)
 int
 main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(test_changes), cmocka_unit_test(test_old_names), cmocka_unit_test(test_old_changes_go_whole)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(test_changes), cmocka_unit_test(test_old_names),
+									   cmocka_unit_test(test_old_changes_go_whole)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
