@@ -17,6 +17,9 @@ used AS (
 	FROM removed r JOIN pg_depend d ON (d.refclassid, d.refobjid, d.refobjsubid) = (r.classid, r.objid, r.attnum)
 	LEFT JOIN pg_rewrite w ON (w.tableoid, w.oid, w.ev_type) = (d.classid, d.objid, '1')
 	LEFT JOIN pg_class c ON c.oid = w.ev_class
-	WHERE d.deptype = 'n')
+	WHERE d.deptype = 'n'
+		-- The first 1.0 release has a table in the place of a removed view, with constraints of its own.
+		AND NOT EXISTS (
+			SELECT FROM pg_constraint k WHERE (k.tableoid, k.oid, k.conrelid) = (d.classid, d.objid, r.objid)))
 SELECT format('%s uses %s', pg_describe_object(classid, objid, 0), string_agg(DISTINCT name, ', '))
 FROM used WHERE (classid, objid) NOT IN (TABLE own) GROUP BY classid, objid ORDER BY 1
