@@ -259,7 +259,7 @@ check_hooks(HaReach *reach, const HaMember *member, HaFindings *findings)
 	char hook[64];
 
 	if (ha_pgconn_value(ha_member_target(&reach->contact.key, member),
-						HA_SQL("SELECT current_setting('pg_haops.shown_failing_hook', true)"), hook, sizeof(hook),
+						HA_SQL("SELECT current_setting('pg_haops.shown_failing_hook')"), hook, sizeof(hook),
 						HA_FAULT_IGNORED) &&
 		hook[0] != '\0')
 		ha_findings_add(findings, HA_FINDING_WARN,

@@ -22,7 +22,7 @@
 #define START_US (5 * HA_SECOND_US)
 #define AGAIN_US (100 * HA_US_PER_MS)
 
-/* An older library lacks the setting pg_haops.page_url. A restored copy has the monitor off, and serves nothing. */
+/* Without the library there is no pg_haops.page_url. A restored copy has the monitor off, and serves nothing. */
 #define SETTINGS_SQL \
 	"SELECT current_setting('listen_addresses'), current_setting('pg_haops.web_cert_file', true) <> ''" \
 	" OR current_setting('ssl')::bool AND current_setting('ssl_passphrase_command') = ''," \
@@ -47,9 +47,7 @@ add_place(HaPageSetup *page, const HaMember *member, HaFault *fault)
 	else if (ha_address_is_any(place->host) && gethostname(place->host, sizeof(place->host)) != 0)
 		snprintf(place->host, sizeof(place->host), "localhost");
 	if (settings != NULL && !ha_pgconn_is_true(settings, 0, 2))
-		ok = ha_fault(fault,
-					  member != NULL ? "run pg_haops upgrade" :
-									   "add pg_haops to shared_preload_libraries, and restart the server",
+		ok = ha_fault(fault, "add pg_haops to shared_preload_libraries, and restart the server",
 					  "%s has not loaded this version of pg_haops", place->name);
 	else if (member == NULL && ha_pgconn_is_true(settings, 0, 3))
 		ok = ha_fault(fault, "set pg_haops.monitor = on, and reload",

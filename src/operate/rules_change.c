@@ -39,7 +39,7 @@ try_on(const HaReach *reach, const HaMember *member, const char *ledger, HaFault
 		ha_member_target(&reach->contact.key, member),
 		HA_SQL_LITERALS("DO LANGUAGE pg_haops_try_rules $1; SELECT current_setting('" HA_LEDGER_RULES_DIFFER
 						"')::bool, current_setting('" HA_LEDGER_LOCKED_OUT
-						"'), current_setting('" HA_LEDGER_RULES_REMOVED "', true)",
+						"'), current_setting('" HA_LEDGER_RULES_REMOVED "')",
 						ledger),
 		fault);
 }

@@ -158,7 +158,7 @@ find_programs(HaBackupServer *server, HaBackupMember join, HaFault *fault)
 	return false;
 }
 
-/* Release 1.1, and a database in another encoding, have question marks for what is not ASCII. */
+/* A row that release 1.1 has stored, or one in another encoding, has question marks for what is not ASCII. */
 static bool
 is_same_repository(const char *reported, const char *own)
 {

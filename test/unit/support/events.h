@@ -6,7 +6,7 @@
 
 #include "status/pure/event_decode.h"
 
-/* As if a member of release 1.0 had sent this text. The record's kind must be set. */
+/* As if only this text had been stored. The record's kind must be set. */
 static inline void
 set_stored_text(HaEventRecord *record, const char *text)
 {
