@@ -14,9 +14,7 @@ static bool rolling;
 static long wait_s = 600;
 
 #define WAIT_OPTION(usual) \
-	{ \
-		"wait", HA_OPTION_NUMBER, &wait_s, "SECONDS", "how long a member may take to come back (" usual ")", 1, 864000 \
-	}
+	{"wait", HA_OPTION_NUMBER, &wait_s, "SECONDS", "how long a member may take to come back (" usual ")", 1, 864000}
 
 static const HaOption restart_options[] =
 	{HA_REACH_OPTIONS(reach),
