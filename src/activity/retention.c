@@ -88,7 +88,8 @@ thin(const char *directory, const HaActivitySegment *segment, uint16_t step_s, s
 	bool ok = out != NULL && merge_blocks(data, size, step_s, out);
 
 	ok = out != NULL && fclose(out) == 0 && ok &&
-		ha_files_write(ha_activity_segment_path(directory, segment).text, thinned, thinned_size, file->st_mode & 0777);
+		ha_files_write(ha_activity_segment_path(directory, segment).text, thinned, thinned_size, file->st_mode & 0777,
+					   HA_FAULT_IGNORED);
 	if (ok)
 		file->st_size = (off_t) thinned_size;
 	free(thinned);

@@ -206,8 +206,8 @@ ha_activity_adopt(const char *copy, const char *directory)
 	for (size_t i = 0; list != NULL && i < count; i++)
 	{
 		if (ha_activity_segment_last(copy, &list[i]).to_ms > ha_activity_segment_last(directory, &list[i]).to_ms)
-			ha_files_warn_unless(ha_files_rename(ha_activity_segment_path(copy, &list[i]).text,
-												 ha_activity_segment_path(directory, &list[i]).text));
+			(void) ha_files_rename(ha_activity_segment_path(copy, &list[i]).text,
+								   ha_activity_segment_path(directory, &list[i]).text, HA_FILE_WARN);
 	}
 	free(list);
 }

@@ -99,8 +99,7 @@ ha_backup_note_discarded(const HaRepository *repository, const HaBackup *backup,
 {
 	HaPath path = ha_repository_path(repository, "notes/%s.discarded", backup->id);
 
-	return ha_files_write(path.text, "", 0, 0600) ||
-		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+	return ha_files_write(path.text, "", 0, 0600, fault);
 }
 
 static json_t *
@@ -302,7 +301,7 @@ add_folder(HaCatalog *catalog, const char *folder, const char *ending, HaFault *
 	}
 	if (count >= 0)
 		free(names);
-	return ok || ha_fault(fault, NULL, "could not read \"%s\": %s", path.text, strerror(errno));
+	return ok || ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, path.text);
 }
 
 static int

@@ -23,8 +23,8 @@ typedef struct Tail
 void
 ha_catalog_note_damage(const HaRepository *repository, HaLsn segment)
 {
-	ha_files_warn_unless(
-		ha_files_write(ha_repository_path(repository, "notes/" DAMAGED "%016" PRIX64, segment).text, "", 0, 0600));
+	(void) ha_files_write(ha_repository_path(repository, "notes/" DAMAGED "%016" PRIX64, segment).text, "", 0, 0600,
+						  HA_FILE_WARN);
 }
 
 /* The first segment from `from` on that is not whole, or is noted as damaged. */

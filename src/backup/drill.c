@@ -30,18 +30,18 @@ folder_of(const HaDrill *drill)
 }
 
 /* What ran in it may have taken our rights away. */
-static bool
-remove_folder(const HaDrill *drill)
+[[nodiscard]] static bool
+remove_folder(const HaDrill *drill, HaFault *fault)
 {
 	HaPath folder = folder_of(drill);
 	HaTask task;
 
-	if (ha_files_remove_tree(folder.text))
+	if (ha_files_remove_tree(folder.text, HA_FAULT_IGNORED))
 		return true;
 	ha_task_begin(&task, NULL,
 				  &(HaProcessJob){.argv = (const char *const[]){"/bin/chmod", "-R", "u+rwx", folder.text, NULL}}, -1);
 	ha_task_await(&task, HA_FAULT_IGNORED);
-	return ha_files_remove_tree(folder.text);
+	return ha_files_remove_tree(folder.text, fault);
 }
 
 /* The last one with this verdict, or with any but that; NULL = none. */
@@ -103,8 +103,7 @@ restore_and_ask(const HaDrill *drill, HaPlan *plan, const HaTarget *target, int6
 						 .quiet = true,
 						 .limit_us = phase_limit_us(plan->catalog)};
 	HaUs began_us;
-	bool ok = (remove_folder(drill) && ha_files_make_directory(restore.data.text, 0700)) ||
-		ha_fault(fault, NULL, "could not write \"%s\": %s", folder.text, strerror(errno));
+	bool ok = remove_folder(drill, fault) && ha_files_make_directory(restore.data.text, 0700, fault);
 
 	if (plan->tablespace_count > 0 && plan->backup == ha_catalog_newest(plan->catalog, false))
 		json_object_set_new(note, "needs_backup", json_true());
@@ -119,7 +118,7 @@ restore_and_ask(const HaDrill *drill, HaPlan *plan, const HaTarget *target, int6
 		ha_json_set_seconds(note, "ask_s", ha_clock_now().mono_us - began_us);
 	}
 	ha_restore_close(&restore);
-	remove_folder(drill);
+	(void) remove_folder(drill, HA_FAULT_IGNORED);
 	ha_json_set_seconds(note, "copy_s", restore.copy_us);
 	ha_json_set_seconds(note, "verify_s", restore.verify_us);
 	ha_json_set_seconds(note, "recover_s", restore.recover_us);
@@ -216,7 +215,7 @@ explain_lock(const HaDrill *drill, HaFault *fault)
 	HaPath notes = ha_path("%s/notes", drill->repository->root);
 
 	if (access(notes.text, R_OK) != 0)
-		return ha_fault(fault, NULL, "could not read \"%s\": %s", notes.text, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, notes.text);
 	return ha_fault(fault, NULL, "another restore drill is in progress");
 }
 
@@ -253,6 +252,6 @@ ha_drill_clear(const HaDrill *drill)
 	int alone = ha_repository_lock(drill->repository, HA_LOCK_DRILL, 0);
 
 	if (alone >= 0)
-		remove_folder(drill);
+		(void) remove_folder(drill, HA_FAULT_IGNORED);
 	close(alone);
 }

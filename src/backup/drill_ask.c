@@ -251,7 +251,7 @@ ask_files(HaRestore *restore, HaFault *fault)
 	struct dirent **names;
 	int count = scandir(folder.text, &names, NULL, alphasort);
 	bool ok = count >= 0 || (errno == ENOENT && lstat(folder.text, &(struct stat){0}) != 0) ||
-		ha_fault(fault, NULL, "could not read \"%s\": %s", folder.text, strerror(errno));
+		ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, folder.text);
 
 	for (int i = 0; i < count; i++)
 	{

@@ -127,8 +127,7 @@ add_period(const HaRepository *repository, uint64_t system_id, int64_t until_us,
 	if (text == NULL)
 		ok = ha_fault(fault, NULL, "\"%s\" is missing or damaged", path.text);
 	else
-		ok = ha_files_write(path.text, text, strlen(text), 0600) ||
-			ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+		ok = ha_files_write(path.text, text, strlen(text), 0600, fault);
 	free(text);
 	json_decref(periods);
 	return ok;
@@ -148,8 +147,8 @@ ha_generation_change(HaRepository *repository, const HaRepository *identity, int
 		directory = ha_path("%s", repository->root);
 	if (snprintf(next.directory, sizeof(next.directory), "%s", directory.text) >= (int) sizeof(next.directory))
 		return ha_fault(fault, NULL, "the path \"%.100s...\" is too long", directory.text);
-	if (!ha_files_make_directory(directory.text, 0700) || !ha_files_sync_directory(repository->root))
-		return ha_fault(fault, NULL, "could not write \"%s\": %s", directory.text, strerror(errno));
+	if (!ha_files_make_directory(directory.text, 0700, fault) || !ha_files_sync_directory(repository->root, fault))
+		return false;
 	if (!ha_repository_begin(&next, fault) || !add_period(repository, next.system_id, until_us, fault))
 		return false;
 	*repository = next;

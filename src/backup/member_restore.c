@@ -61,8 +61,8 @@ open_repository(Job *job, const HaTarget *target, HaFault *fault)
 	char *rest = name.text;
 
 	directory = ha_path("%s/repository", job->work.text);
-	if (!ha_files_make_directory(directory.text, 0700))
-		return ha_fault(fault, NULL, "could not create directory \"%s\": %s", directory.text, strerror(errno));
+	if (!ha_files_make_directory(directory.text, 0700, fault))
+		return false;
 	if (strncmp(clone->from, STANZA_PREFIX, strlen(STANZA_PREFIX)) == 0 && clone->from[strlen(STANZA_PREFIX)] != '/')
 	{
 		name = ha_path("%s", clone->from + strlen(STANZA_PREFIX));
@@ -145,7 +145,7 @@ prepare_pgbackrest(Job *job)
 	int count = 0;
 
 	if (!has_old)
-		ha_files_warn_unless(ha_files_empty(job->restore.data.text));
+		(void) ha_files_empty(job->restore.data.text, HA_FILE_WARN);
 	job->options[count++] = has_old ? "--delta" : "--no-delta";
 	for (int i = 0; i < clone->tablespace_count; i++)
 	{
@@ -173,8 +173,8 @@ relocate(const char *directory, const char *place, HaFault *fault)
 	if (lstat(directory, &about) == 0 && S_ISLNK(about.st_mode))
 		return true;
 	return move_entries(directory, place, fault) &&
-		((rmdir(directory) == 0 && symlink(place, directory) == 0) ||
-		 ha_fault(fault, NULL, "could not link \"%s\": %s", directory, strerror(errno)));
+		(rmdir(directory) == 0 || ha_file_fault(fault, HA_FILE_REMOVE, directory)) &&
+		(symlink(place, directory) == 0 || ha_file_fault(fault, HA_FILE_LINK, directory));
 }
 
 static bool
@@ -221,9 +221,7 @@ copy_wal(const HaPlan *plan, const char *data, HaFault *fault)
 		ha_windows_file_name(file, size, name);
 		path = ha_path("%s/pg_wal/%s", data, name);
 		ha_files_discard(path.text);
-		ok = ha_scan_load(&scan, start, bytes, &file, fault) &&
-			(ha_files_write(path.text, bytes, size, 0600) ||
-			 ha_fault(fault, NULL, "could not write file \"%s\": %s", path.text, strerror(errno)));
+		ok = ha_scan_load(&scan, start, bytes, &file, fault) && ha_files_write(path.text, bytes, size, 0600, fault);
 	}
 	free(bytes);
 	return ok;
@@ -264,8 +262,6 @@ ha_member_restore(const HaClone *clone, const HaStatus *leader, HaLsn *last_lsn,
 	job.restore.tablespaces = ha_path("%s/tablespaces", job.work.text);
 	ok = open_repository(&job, &target, fault) && restore_newest(&job, &target, last_lsn, fault) &&
 		move_entries(job.restore.data.text, clone->target, fault);
-	ha_files_warn_unless(ha_files_remove_tree(job.work.text));
-	return ok &&
-		(chmod(clone->target, 0700) == 0 ||
-		 ha_fault(fault, NULL, "could not use directory \"%s\": %s", clone->target, strerror(errno)));
+	(void) ha_files_remove_tree(job.work.text, HA_FILE_WARN);
+	return ok && (chmod(clone->target, 0700) == 0 || ha_file_fault(fault, HA_FILE_SET_PERMISSIONS, clone->target));
 }

@@ -117,7 +117,7 @@ ha_repository_open(HaRepository *repository, const char *directory, bool may_be_
 	if (may_be_new && !ha_files_exists(directory) && !ha_private_claim(directory, fault))
 		return false;
 	if (realpath(directory, real) == NULL)
-		return ha_fault(fault, NULL, "could not open directory \"%s\": %s", directory, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, directory);
 	if (snprintf(repository->directory, sizeof(repository->directory), "%s", real) >= (int) sizeof(real) / 2)
 		return ha_fault(fault, NULL, "the path \"%.100s...\" is too long", real);
 	memcpy(repository->root, repository->directory, sizeof(repository->root));
@@ -139,16 +139,19 @@ ha_repository_look_aside(HaRepository *repository, const char *name, HaFault *fa
 {
 	repository->aside = name;
 	if (ha_repository_is_kept_wal(name))
-		return access(ha_path("%s/.", name).text, R_OK) == 0 ||
-			ha_fault(fault, "copy the directory to this machine, and let the owner of the repository read it",
-					 "could not open directory \"%s\": %s", name, strerror(errno));
+	{
+		if (access(ha_path("%s/.", name).text, R_OK) == 0)
+			return true;
+		ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, name);
+		return ha_fault_hint(fault, "copy the directory to this machine, and let the owner of the repository read it");
+	}
 	return name == NULL ||
 		(strlen(name) == 16 && ha_files_is_directory(ha_repository_path(repository, "aside/%s", name).text)) ||
 		ha_fault(fault, NULL, "there is no \"%.40s\" in \"%s/aside\"", name, repository->directory);
 }
 
-static bool
-write_cluster(const HaRepository *repository, const char *path)
+[[nodiscard]] static bool
+write_cluster(const HaRepository *repository, const char *path, HaFault *fault)
 {
 	const HaStanza *stanza = &repository->stanza;
 	json_t *file = json_pack("{ss so si si ss si}", "name", repository->name, "system_identifier",
@@ -160,7 +163,8 @@ write_cluster(const HaRepository *repository, const char *path)
 	bool ok = !ha_repository_has_stanza(repository) || json_object_update(file, more) == 0;
 	char *text = json_dumps(file, JSON_INDENT(2));
 
-	ok = ok && text != NULL && ha_files_write(path, text, strlen(text), 0600);
+	ok = ((ok && text != NULL) || ha_fault(fault, NULL, "out of memory")) &&
+		ha_files_write(path, text, strlen(text), 0600, fault);
 	free(text);
 	json_decref(file);
 	json_decref(more);
@@ -173,22 +177,14 @@ ha_repository_begin(const HaRepository *repository, HaFault *fault)
 	static const char *const folders[] = {"wal", "base", "notes", "notes/seals", "aside"};
 	HaPath path = ha_repository_path(repository, "cluster");
 	bool ok = (ha_files_exists(path.text) && !ha_repository_has_stanza(repository)) ||
-		write_cluster(repository, path.text);
+		write_cluster(repository, path.text, fault);
 
 	for (size_t i = 0; ok && i < sizeof(folders) / sizeof(folders[0]); i++)
-	{
-		path = ha_repository_path(repository, "%s", folders[i]);
-		ok = ha_files_make_directory(path.text, 0700);
-	}
-	if (ok)
-		path = ha_path("%s/questions", repository->root);
-	ok = ok && ha_files_make_directory(path.text, 0700);
-	if (ok)
-		path = ha_repository_path(repository, "restore-wal");
-	ok = ok &&
+		ok = ha_files_make_directory(ha_repository_path(repository, "%s", folders[i]).text, 0700, fault);
+	path = ha_repository_path(repository, "restore-wal");
+	return ok && ha_files_make_directory(ha_path("%s/questions", repository->root).text, 0700, fault) &&
 		(ha_files_exists(path.text) || ha_repository_has_stanza(repository) ||
-		 ha_files_write(path.text, restore_wal, strlen(restore_wal), 0700));
-	return ok || ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+		 ha_files_write(path.text, restore_wal, strlen(restore_wal), 0700, fault));
 }
 
 bool
@@ -271,9 +267,8 @@ ha_repository_write_note(const HaRepository *repository, const char *name, json_
 	if (ha_repository_uses_other_repo(repository))
 		json_object_set_new(note, "pgbackrest_repo", json_integer(repository->stanza.repo));
 	text = json_dumps(note, JSON_INDENT(2) | JSON_REAL_PRECISION(12));
-	ok = text != NULL && ha_files_write(path.text, text, strlen(text), 0600);
-	if (!ok)
-		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+	ok = (text != NULL || ha_fault(fault, NULL, "out of memory")) &&
+		ha_files_write(path.text, text, strlen(text), 0600, fault);
 	free(text);
 	return ok;
 }

@@ -22,12 +22,6 @@
 #define TURN_US (200 * HA_US_PER_MS)
 #define TELL_EVERY_US (5000 * HA_US_PER_MS)
 
-static bool
-cant_write(const char *path, HaFault *fault)
-{
-	return ha_fault(fault, NULL, "could not write \"%s\": %s", path, strerror(errno));
-}
-
 /* ---- Copying ---- */
 
 static void
@@ -121,7 +115,7 @@ move_tablespaces(const HaRestore *restore, HaFault *fault)
 	HaPath links = ha_path("%s/pg_tblspc", restore->data.text);
 	struct dirent **names;
 	int count = scandir(links.text, &names, NULL, alphasort);
-	bool ok = count >= 0 || cant_write(links.text, fault);
+	bool ok = count >= 0 || ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, links.text);
 
 	for (int i = 0; i < count; i++)
 	{
@@ -137,12 +131,11 @@ move_tablespaces(const HaRestore *restore, HaFault *fault)
 						  "the tablespace %s of the backup is a symbolic link", names[i]->d_name);
 		if (ok && names[i]->d_name[0] != '.')
 		{
-			ok = ha_files_make_directory(restore->tablespaces.text, 0700) ||
-				cant_write(restore->tablespaces.text, fault);
+			ok = ha_files_make_directory(restore->tablespaces.text, 0700, fault);
 			if (ok)
 				ha_task_begin(&task, NULL, &(HaProcessJob){.argv = argv}, -1);
 			ok = ok && ha_task_await(&task, fault) &&
-				(symlink(to.text, from.text) == 0 || cant_write(from.text, fault));
+				(symlink(to.text, from.text) == 0 || ha_file_fault(fault, HA_FILE_LINK, from.text));
 		}
 		free(names[i]);
 	}
@@ -182,10 +175,9 @@ lay_out_wal(const HaRestore *restore, const char *work, HaFault *fault)
 		else if (!plan->own_only && ha_windows_is_whole(&wal->files, wal->line, start))
 			local = ha_wal_folder_path(wal, file);
 		if (local.text[0] != '\0')
-			ok = symlink(local.text, to.text) == 0 || cant_write(to.text, fault);
+			ok = symlink(local.text, to.text) == 0 || ha_file_fault(fault, HA_FILE_LINK, to.text);
 		else
-			ok = ha_scan_load(&scan, start, bytes, &file, fault) &&
-				(ha_files_write(to.text, bytes, size, 0600) || cant_write(to.text, fault));
+			ok = ha_scan_load(&scan, start, bytes, &file, fault) && ha_files_write(to.text, bytes, size, 0600, fault);
 	}
 	free(bytes);
 	return ok;
@@ -214,12 +206,12 @@ lay_out_histories(const HaRestore *restore, const char *work, HaFault *fault)
 		path = ha_path("%s/%08X.history", work, (unsigned) tli);
 		ok = mknod(path.text, S_IFREG | 0600, 0) == 0;
 	}
-	return ok || cant_write(path.text, fault);
+	return ok || ha_file_fault(fault, HA_FILE_WRITE, path.text);
 }
 
 /* No manifest lists them, and many ways to copy a repository lose the empty ones. */
-static bool
-make_folders(const char *data)
+[[nodiscard]] static bool
+make_folders(const char *data, HaFault *fault)
 {
 	static const char *const names[] =
 		{"pg_commit_ts", "pg_dynshmem",			 "pg_logical/mappings", "pg_logical/snapshots",
@@ -229,7 +221,7 @@ make_folders(const char *data)
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 	{
-		if (!ha_files_make_directory(ha_path("%s/%s", data, names[i]).text, 0700))
+		if (!ha_files_make_directory(ha_path("%s/%s", data, names[i]).text, 0700, fault))
 			return false;
 	}
 	return true;
@@ -249,14 +241,16 @@ prepare(const HaRestore *restore, HaFault *fault)
 {
 	const char *data = restore->data.text;
 	HaPath work = ha_path("%s/" HA_RESTORE_WORK, data);
+	HaPath conf = ha_path("%s/" HA_RESTORE_AUTO_CONF, data);
+	HaPath aside = ha_path("%s/" HA_RESTORE_AUTO_CONF, work.text);
 
-	if (!ha_files_remove_tree(ha_path("%s/" HA_LOCAL_FOLDER, data).text) || !ha_files_remove_tree(work.text) ||
-		mkdir(work.text, 0700) != 0 ||
-		(rename(ha_path("%s/" HA_RESTORE_AUTO_CONF, data).text, ha_path("%s/" HA_RESTORE_AUTO_CONF, work.text).text) !=
-			 0 &&
-		 errno != ENOENT) ||
-		!ha_files_write_line(data, HA_PGDATA_SIGNAL_RECOVERY, ""))
-		return cant_write(data, fault);
+	if (!ha_files_remove_tree(ha_path("%s/" HA_LOCAL_FOLDER, data).text, fault) ||
+		!ha_files_remove_tree(work.text, fault) || !ha_files_make_directory(work.text, 0700, fault))
+		return false;
+	if (rename(conf.text, aside.text) != 0 && errno != ENOENT)
+		return ha_file_fault_rename(fault, conf.text, aside.text);
+	if (!ha_files_write_line(data, HA_PGDATA_SIGNAL_RECOVERY, "", fault))
+		return false;
 	return (ha_repository_has_stanza(restore->plan->catalog->repository) || move_tablespaces(restore, fault)) &&
 		lay_out_wal(restore, work.text, fault) && lay_out_histories(restore, work.text, fault);
 }
@@ -366,13 +360,15 @@ ha_restore_copy(HaRestore *restore, HaFault *fault)
 	bool fetches = ha_repository_has_stanza(restore->plan->catalog->repository);
 	const char *data = restore->data.text;
 
-	return (fetches ? ha_pgbackrest_restore : copy_and_verify)(restore, fault) &&
-		((chmod(data, 0700) == 0 && nftw(data, make_writable, 16, FTW_PHYS) == 0 && make_folders(data) &&
-		  ha_files_remove(data, HA_PGDATA_SIGNAL_STANDBY) && ha_files_remove(data, HA_PGDATA_SIGNAL_RECOVERY) &&
-		  ha_files_remove(data, "backup_manifest") && ha_files_remove(data, "tablespace_map") &&
-		  ha_files_remove(data, HA_BACKUP_FIRST_RECORD) && ha_files_remove(data, "postmaster.pid") &&
-		  ha_files_remove_tree(ha_path("%s/" HA_LOCAL_STATE, data).text)) ||
-		 cant_write(data, fault));
+	if (!(fetches ? ha_pgbackrest_restore : copy_and_verify)(restore, fault))
+		return false;
+	if (chmod(data, 0700) != 0 || nftw(data, make_writable, 16, FTW_PHYS) != 0)
+		return ha_file_fault(fault, HA_FILE_SET_PERMISSIONS, data);
+	return make_folders(data, fault) && ha_files_remove(data, HA_PGDATA_SIGNAL_STANDBY, fault) &&
+		ha_files_remove(data, HA_PGDATA_SIGNAL_RECOVERY, fault) && ha_files_remove(data, "backup_manifest", fault) &&
+		ha_files_remove(data, "tablespace_map", fault) && ha_files_remove(data, HA_BACKUP_FIRST_RECORD, fault) &&
+		ha_files_remove(data, "postmaster.pid", fault) &&
+		ha_files_remove_tree(ha_path("%s/" HA_LOCAL_STATE, data).text, fault);
 }
 
 bool

@@ -23,7 +23,7 @@ append(const HaRestore *restore, const char *file_name, const char *name, const 
 	FILE *file = ha_conffile_add(line, sizeof(line), name, value) ? fopen(path.text, "ae") : NULL;
 
 	return (file != NULL && (fputs(line, file) < 0) + (fclose(file) != 0) == 0) ||
-		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+		ha_file_fault(fault, HA_FILE_WRITE, path.text);
 }
 
 /* A member whose configuration lies elsewhere, as on Debian, has none in its backups. */
@@ -43,9 +43,10 @@ write_missing(const HaRestore *restore, HaFault *fault)
 		ha_repository_say(repository,
 						  "the backup has no pg_hba.conf, so the restored server rejects TCP connections "
 						  "until you add rules");
-	if ((!has_hba && !ha_files_write_line(data, "pg_hba.conf", "local all all peer")) ||
-		(!ha_files_exists(ha_path("%s/pg_ident.conf", data).text) && !ha_files_write_line(data, "pg_ident.conf", "")))
-		return ha_fault(fault, NULL, "could not write \"%s\": %s", data, strerror(errno));
+	if ((!has_hba && !ha_files_write_line(data, "pg_hba.conf", "local all all peer", fault)) ||
+		(!ha_files_exists(ha_path("%s/pg_ident.conf", data).text) &&
+		 !ha_files_write_line(data, "pg_ident.conf", "", fault)))
+		return false;
 	return has_conf ||
 		(append(restore, "postgresql.conf", "max_prepared_transactions", ha_path("%u", restore->max_prepared).text,
 				fault) &&
@@ -57,8 +58,7 @@ write_replayed(const HaRestore *restore, const char *name, const char *text, HaF
 {
 	HaPath path = ha_path("%s/%s", restore->data.text, name);
 
-	return text == NULL || ha_files_write(path.text, text, strlen(text), 0600) ||
-		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+	return text == NULL || ha_files_write(path.text, text, strlen(text), 0600, fault);
 }
 
 static void
@@ -108,7 +108,7 @@ write_configuration(HaRestore *restore, const HaLocal *local, HaFault *fault)
 
 	/* These files would be taken for the ones that count. */
 	for (int file = 0; restore->config != NULL && file < HA_SHOWN_COUNT; file++)
-		ha_files_warn_unless(ha_files_remove(local->data, ha_shown_names[file]));
+		(void) ha_files_remove(local->data, ha_shown_names[file], HA_FILE_WARN);
 	return ha_saved_write(&restore->saved, local,
 						  restore->config != NULL ? repository->teller : (HaTeller){tell_nothing, NULL}, fault);
 }
@@ -146,7 +146,7 @@ make_copy(const HaRestore *restore, const HaLocal *local, HaFault *fault)
 	HaTeller teller = restore->plan->catalog->repository->teller;
 	HaPath superuser = ha_saved_fact(&restore->saved, "account");
 
-	ha_files_warn_unless(ha_files_remove(local->data, HA_SAVED_MISSING_FILE));
+	(void) ha_files_remove(local->data, HA_SAVED_MISSING_FILE, HA_FILE_WARN);
 	return ha_quarantine_begin(local, true, fault) &&
 		(restore->use == HA_RESTORE_NEW_CLUSTER || ha_restored_choose_sockets(local, teller, fault)) &&
 		ha_restored_admit(local, superuser.text[0] != '\0' ? superuser.text : "postgres", teller, fault);
@@ -194,14 +194,16 @@ ha_restore_finish(HaRestore *restore, HaFault *fault)
 	const HaRepository *repository = restore->plan->catalog->repository;
 	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
 	HaPath conf = ha_path("%s/" HA_RESTORE_AUTO_CONF, restore->data.text);
+	HaPath aside = ha_path("%s/" HA_RESTORE_AUTO_CONF, work.text);
 	int count;
 
 	snprintf(local.data, sizeof(local.data), "%s", restore->data.text);
 	snprintf(local.config, sizeof(local.config), "%s", restore->config != NULL ? restore->config : local.data);
 	snprintf(local.programs, sizeof(local.programs), "%s", repository->programs);
-	if ((rename(ha_path("%s/" HA_RESTORE_AUTO_CONF, work.text).text, conf.text) != 0 && errno != ENOENT) ||
-		!ha_files_remove_tree(work.text))
-		return ha_fault(fault, NULL, "could not write \"%s\": %s", conf.text, strerror(errno));
+	if (rename(aside.text, conf.text) != 0 && errno != ENOENT)
+		return ha_file_fault_rename(fault, aside.text, conf.text);
+	if (!ha_files_remove_tree(work.text, fault))
+		return false;
 	return write_configuration(restore, &local, fault) && ha_conffile_unset(conf.text, names, &count, fault) &&
 		(restore->config != NULL || keep_places_here(restore, fault)) &&
 		ha_restored_fit(&local, repository->teller, fault) &&

@@ -97,7 +97,7 @@ claim_places(HaRestoreJob *job, HaFault *fault)
 	if (!ha_private_claim(job->data, fault))
 		return false;
 	if (realpath(job->data, job->restore.data.text) == NULL || getcwd(here, sizeof(here)) == NULL)
-		return ha_fault(fault, NULL, "could not open directory \"%s\": %s", job->data, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, job->data);
 	job->restore.tablespaces = job->tablespaces == NULL ? ha_path("%s.tablespaces", job->restore.data.text) :
 		job->tablespaces[0] == '/'						? ha_path("%s", job->tablespaces) :
 														  ha_path("%s/%s", here, job->tablespaces);
@@ -120,9 +120,12 @@ make_temporary_repository(HaRestoreJob *job, HaFault *fault)
 	HaPath parent = beside;
 
 	*strrchr(parent.text, '/') = '\0';
-	if ((parent.text[0] != '\0' && !ha_files_make_directory(parent.text, 0755)) || mkdtemp(beside.text) == NULL)
-		return ha_fault(fault, "let the server's user write to that directory",
-						"could not create a temporary directory in \"%s\": %s", parent.text, strerror(errno));
+	if ((parent.text[0] != '\0' && !ha_files_make_directory(parent.text, 0755, fault)) ||
+		(mkdtemp(beside.text) == NULL && !ha_file_fault(fault, HA_FILE_CREATE_DIRECTORY, beside.text)))
+	{
+		ha_fault_prefix(fault, "could not create a temporary directory in \"%s\": ", parent.text);
+		return ha_fault_hint(fault, "let the server's user write to that directory");
+	}
 	job->temporary_repository = beside;
 	job->directory = job->temporary_repository.text;
 	return true;
@@ -278,8 +281,8 @@ carry_out(HaRestoreJob *job, HaPlan *plan, HaFault *fault)
 					   job->restore.data.text);
 	else if (!ok || job->prints_sql)
 	{
-		ha_files_warn_unless(ha_files_empty(job->restore.tablespaces.text));
-		ha_files_warn_unless(ha_files_empty(job->restore.data.text));
+		(void) ha_files_empty(job->restore.tablespaces.text, HA_FILE_WARN);
+		(void) ha_files_empty(job->restore.data.text, HA_FILE_WARN);
 		if (job->tablespaces == NULL)
 			(void) rmdir(job->restore.tablespaces.text);
 		if (!existed)
@@ -430,6 +433,6 @@ ha_restore_job_run(HaRestoreJob *job, HaTarget *target, HaFault *fault)
 	job->scratch_lock = -1;
 	ok = prepare(job, target, fault) && (job->directory == NULL || open_and_restore(job, target, fault));
 	if (job->temporary_repository.text[0] != '\0')
-		ha_files_warn_unless(ha_files_remove_tree(job->temporary_repository.text));
+		(void) ha_files_remove_tree(job->temporary_repository.text, HA_FILE_WARN);
 	return ok;
 }

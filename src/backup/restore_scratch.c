@@ -13,15 +13,22 @@ int
 ha_restore_scratch_open(const HaRepository *repository, HaPath *data, HaFault *fault)
 {
 	HaPath folder = ha_repository_path(repository, "scratch");
-	int lock = ha_files_make_directory(folder.text, 0700) ?
-		open(folder.text, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) :
-		-1;
+	const char *hint = "specify a new or empty directory with --data";
+	int lock;
 
 	*data = ha_path("%s/data", folder.text);
-	if (lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) == 0 && ha_files_empty(folder.text))
+	if (!ha_files_make_directory(folder.text, 0700, fault))
+	{
+		ha_fault_hint(fault, hint);
+		return -1;
+	}
+	lock = open(folder.text, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (lock < 0 || flock(lock, LOCK_EX | LOCK_NB) != 0)
+		ha_fault(fault, NULL, "cannot use directory \"%s\": %s", folder.text,
+				 errno == EWOULDBLOCK ? "another restore is using it" : strerror(errno));
+	else if (ha_files_empty(folder.text, fault))
 		return lock;
-	ha_fault(fault, "specify a new or empty directory with --data", "cannot use directory \"%s\": %s", folder.text,
-			 errno == EWOULDBLOCK ? "another restore is using it" : strerror(errno));
+	ha_fault_hint(fault, hint);
 	close(lock);
 	return -1;
 }
@@ -31,6 +38,6 @@ ha_restore_scratch_close(const HaRepository *repository, int lock)
 {
 	if (lock < 0)
 		return;
-	ha_files_warn_unless(ha_files_empty(ha_repository_path(repository, "scratch").text));
+	(void) ha_files_empty(ha_repository_path(repository, "scratch").text, HA_FILE_WARN);
 	close(lock);
 }

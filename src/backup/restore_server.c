@@ -128,10 +128,9 @@ write_settings(HaRestore *restore, HaFault *fault)
 		return ha_fault(fault, NULL,
 						"the data directory path or the --preload list is too long, or contains a line "
 						"break");
-	return (ha_files_write_line(work.text, "postgresql.conf", text) &&
-			ha_files_write_line(work.text, "pg_ident.conf", "") &&
-			ha_files_write_line(work.text, "pg_hba.conf", "local all all trust")) ||
-		ha_fault(fault, NULL, "could not write \"%s\": %s", work.text, strerror(errno));
+	return ha_files_write_line(work.text, "postgresql.conf", text, fault) &&
+		ha_files_write_line(work.text, "pg_ident.conf", "", fault) &&
+		ha_files_write_line(work.text, "pg_hba.conf", "local all all trust", fault);
 }
 
 static HaCell
@@ -296,7 +295,7 @@ ha_restore_open(HaRestore *restore, HaFault *fault)
 	snprintf(input, sizeof(input),
 			 "%sCREATE ROLE %.63s SUPERUSER LOGIN\nCREATE ROLE %.63s BYPASSRLS LOGIN IN ROLE pg_read_all_data\n",
 			 opening, role_of(restore, false).text, role_of(restore, true).text);
-	ha_files_warn_unless(ha_files_empty(ha_path("%s/pg_twophase", restore->data.text).text));
+	(void) ha_files_empty(ha_path("%s/pg_twophase", restore->data.text).text, HA_FILE_WARN);
 	if (!ha_process_run(&job, &single.end))
 		return blame_end(restore, &single, fault);
 	return start(restore, ha_clock_now().mono_us, fault);

@@ -108,8 +108,10 @@ ha_restore_links_make(const HaRestoreLinks *links, const char *data, HaFault *fa
 			!run((const char *const[]){"/bin/cp", "-RT", "--preserve=mode", inside.text, target, NULL}, fault) ||
 			!run((const char *const[]){"/bin/sync", "-f", target, NULL}, fault))
 			return false;
-		if (!ha_files_remove_tree(inside.text) || symlink(target, inside.text) != 0 || !ha_files_sync_directory(data))
-			return ha_fault(fault, NULL, "could not link \"%s\" to \"%s\": %s", inside.text, target, strerror(errno));
+		if (!ha_files_remove_tree(inside.text, fault) ||
+			!(symlink(target, inside.text) == 0 || ha_file_fault(fault, HA_FILE_LINK, inside.text)) ||
+			!ha_files_sync_directory(data, fault))
+			return ha_fault_prefix(fault, "could not link \"%s\" to \"%s\": ", inside.text, target);
 		ha_command_say("%s is stored in \"%s\"", links->link[i].name.text, target);
 	}
 	return true;

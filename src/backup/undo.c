@@ -99,14 +99,18 @@ write_changes(HaUndo *undo, const HaCatalog *catalog, const char *work, HaFault 
 {
 	HaScan scan = {.visit = ha_changes_visit, .self = &undo->changes, .until_lsn = undo->changes.until};
 	HaLsn from = undo->changes.first_lsn;
-	FILE *file = mkdir(work, 0700) == 0 ? fopen(ha_path("%s/changes", work).text, "we") : NULL;
+	HaPath path = ha_path("%s/changes", work);
+	FILE *file;
 	bool ok;
 
+	if (mkdir(work, 0700) != 0)
+		return ha_file_fault(fault, HA_FILE_CREATE_DIRECTORY, work);
+	file = fopen(path.text, "we");
 	ha_changes_begin(&undo->changes, file, false);
 	ok = file == NULL ||
 		(ha_plan_read(catalog, undo->backup, scan, from, fault) && ha_changes_check(&undo->changes, fault));
 	if (file == NULL || ferror(file) + (fclose(file) != 0) > 0)
-		return ha_fault(fault, NULL, "could not write to \"%s\": %s", work, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_WRITE, path.text);
 	return ok;
 }
 
@@ -135,7 +139,7 @@ ha_undo_print(HaUndo *undo, const HaRestore *restore, HaFault *fault)
 					   .warnings = drops.text[0] != '\0' ? warning.text : ""};
 	bool ok;
 
-	ha_files_warn_unless(ha_files_empty(ha_path("%s/pg_twophase", restore->data.text).text));
+	(void) ha_files_empty(ha_path("%s/pg_twophase", restore->data.text).text, HA_FILE_WARN);
 	ok = write_changes(undo, catalog, export.work.text, fault) && ha_export_run(&export, fault) &&
 		ha_export_print(&export, stdout, ha_command_teller(), fault);
 	if (ok && export.failure.text[0] != '\0')

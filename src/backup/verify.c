@@ -74,7 +74,10 @@ check_auto_conf(const HaRepository *repository, const char *folder, HaFault *fau
 	if (manifest != NULL)
 		fclose(manifest);
 	if (listed && !readable && error != ENOENT)
-		return ha_fault(fault, NULL, "could not read \"%s\": %s", path.text, strerror(error));
+	{
+		errno = error;
+		return ha_file_fault(fault, HA_FILE_READ, path.text);
+	}
 	return !listed || (readable && strstr(line, ha_path("\"Checksum\": \"%08x\"", ntohl(sum)).text) != NULL) ||
 		ha_fault_lasting(fault, NULL, "\"%s\" is missing or damaged", path.text);
 }

@@ -114,7 +114,7 @@ list(HaWalFolder *folder, const HaRepository *repository, const char *below, con
 	if (!add_names(folder, 0, tli) || !add_names(folder, 0, tli) ||
 		(repository->aside != NULL && strcmp(below, "wal") == 0 &&
 		 !(ha_repository_is_kept_wal(repository->aside) ? add_kept : add_aside)(folder, tli, of)))
-		return ha_fault(fault, NULL, "could not read \"%s\": %s", folder->path.text, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, folder->path.text);
 	for (size_t i = 0; i < json_array_size(archived); i++)
 	{
 		const char *name = json_string_value(json_array_get(archived, i));
@@ -323,11 +323,8 @@ try_file(const HaWalFolder *folder, size_t index, HaLsn end, Best *best, HaFault
 	}
 	else if (!ha_wal_folder_read(folder, &file, bytes))
 	{
-		int error = errno;
-
 		memset(bytes, 0, size);
-		return error == ENOENT ||
-			ha_fault(fault, NULL, "could not read \"%s\": %s", ha_wal_folder_path(folder, file).text, strerror(error));
+		return errno == ENOENT || ha_file_fault(fault, HA_FILE_READ, ha_wal_folder_path(folder, file).text);
 	}
 	if (end - file.start < size)
 	{

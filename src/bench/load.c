@@ -209,7 +209,7 @@ ha_load_begin(HaLoad *load, long clients_max, json_t *about, HaFault *fault)
 	snprintf(load->folder, sizeof(load->folder), "%s/pg_haops-bench.XXXXXX", temporary != NULL ? temporary : "/tmp");
 	if (mkdtemp(load->folder) == NULL)
 	{
-		ha_fault(fault, NULL, "could not create directory \"%s\": %s", load->folder, strerror(errno));
+		ha_file_fault(fault, HA_FILE_CREATE_DIRECTORY, load->folder);
 		load->folder[0] = '\0';
 		return false;
 	}
@@ -244,7 +244,7 @@ ha_load_end(HaLoad *load, HaFault *fault)
 
 	ha_process_clear_interrupt();
 	if (load->folder[0] != '\0')
-		ha_files_warn_unless(ha_files_remove_tree(load->folder));
+		(void) ha_files_remove_tree(load->folder, HA_FILE_WARN);
 	ok = !load->has_database || drop_database(load, fault);
 	while (!ok && ha_clock_now().mono_us < until_us && ha_process_pause(LOOK_US))
 		ok = lock(load, fault) && drop_database(load, fault);
@@ -357,7 +357,7 @@ prepare_run(HaLoad *load, HaFault *fault)
 		(sql[0] == '\0' || ha_pgconn_value(ha_pgconn_session(own, 60 * LEADER_US), HA_SQL(sql), NULL, 0, fault));
 
 	ha_pgconn_close(own);
-	ha_files_warn_unless(ha_files_empty(load->folder));
+	(void) ha_files_empty(load->folder, HA_FILE_WARN);
 	return ok && execute(load, "CHECKPOINT", fault) && ha_load_await_standbys(load, fault);
 }
 

@@ -76,6 +76,13 @@ ha_fault_prefix(HaFault *fault, const char *format, ...)
 	return false;
 }
 
+bool
+ha_fault_hint(HaFault *fault, const char *hint)
+{
+	snprintf(fault->hint, sizeof(fault->hint), "%s", hint);
+	return false;
+}
+
 bool ha_fault_keeps_utf8;
 
 void

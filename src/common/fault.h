@@ -60,6 +60,9 @@ extern bool ha_fault_has_sqlstate(const HaFault *fault, const char *sqlstate);
 /* Puts words before what the fault says: "cloning: ..."; returns false. */
 extern bool ha_fault_prefix(HaFault *fault, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/* This function sets the hint of a fault that a callee has filled in, and returns false. */
+extern bool ha_fault_hint(HaFault *fault, const char *hint);
+
 /* Replaces what is not printable ASCII by '?', in place. For text that came from another program or a peer. */
 extern void ha_fault_clean(char *text);
 

@@ -12,7 +12,6 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "common/fault.h"
 #include "common/path.h"
 #include "common/files.h"
 
@@ -22,8 +21,6 @@
 #ifndef STATX_ATTR_MOUNT_ROOT
 #define STATX_ATTR_MOUNT_ROOT 0x2000
 #endif
-
-static HaPath changed; /* The last change was at this path. */
 
 bool
 ha_files_path(char path[PATH_MAX], const char *directory, const char *name)
@@ -94,101 +91,146 @@ ha_files_is_empty(const char *path)
 	return empty;
 }
 
+/* An empty path is what ha_path() and ha_files_path() make of one that is too long. */
+static bool
+copy_path(char copy[PATH_MAX], const char *path, const char *suffix)
+{
+	if (path[0] != '\0' && snprintf(copy, PATH_MAX, "%s%s", path, suffix) < PATH_MAX)
+		return true;
+	errno = ENAMETOOLONG;
+	return false;
+}
+
+static void
+close_keeping_errno(int fd)
+{
+	int error = errno;
+
+	close(fd);
+	errno = error;
+}
+
 bool
-ha_files_make_directory(const char *path, mode_t mode)
+ha_files_make_directory(const char *path, mode_t mode, HaFault *fault)
 {
 	char part[PATH_MAX];
 
-	changed = ha_path("%s", path);
-	if (snprintf(part, sizeof(part), "%s", path) >= (int) sizeof(part))
-	{
-		errno = ENAMETOOLONG;
-		return false;
-	}
+	if (!copy_path(part, path, ""))
+		return ha_file_fault(fault, HA_FILE_CREATE_DIRECTORY, path);
 	for (char *slash = strchr(part + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/'))
 	{
 		*slash = '\0';
 		if (mkdir(part, mode) != 0 && errno != EEXIST)
-			return false;
+			return ha_file_fault(fault, HA_FILE_CREATE_DIRECTORY, part);
 		*slash = '/';
 	}
-	if (mkdir(part, mode) == 0)
+	if (mkdir(part, mode) == 0 || (errno == EEXIST && ha_files_is_directory(part)))
 		return true;
-	return errno == EEXIST && ha_files_is_directory(part);
+	return ha_file_fault(fault, HA_FILE_CREATE_DIRECTORY, part);
 }
+
+/* A removal reaches each entry through its open directory. It keeps the entry's path only for the message. */
+typedef struct Removal
+{
+	HaPath path;
+	int depth;
+	HaFault *fault;
+} Removal;
+
+static bool remove_entry(int parent, const char *name, Removal *removal);
 
 /* Removes what is in the open directory; closes it. */
 static bool
-empty_open(int fd, int depth)
+empty_open(int fd, Removal *removal)
 {
+	char *path = removal->path.text;
+	size_t length = strlen(path);
 	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
 	struct dirent *entry;
-	bool ok = dir != NULL && depth < DEPTH_MAX;
+	bool ok = true;
+	int error;
 
+	if (dir == NULL)
+	{
+		if (fd >= 0)
+			close_keeping_errno(fd);
+		return ha_file_fault(removal->fault, HA_FILE_OPEN_DIRECTORY, path);
+	}
+	removal->depth++;
 	while (ok && (entry = readdir(dir)) != NULL)
 	{
 		if (is_dots(entry->d_name))
 			continue;
-		if (unlinkat(dirfd(dir), entry->d_name, 0) == 0)
-			continue;
-		if (errno != EISDIR && errno != EPERM)
-			ok = false;
-		else
-			ok = empty_open(openat(dirfd(dir), entry->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC),
-							depth + 1) &&
-				unlinkat(dirfd(dir), entry->d_name, AT_REMOVEDIR) == 0;
+		snprintf(path + length, sizeof(removal->path.text) - length, "/%s", entry->d_name);
+		ok = remove_entry(dirfd(dir), entry->d_name, removal);
+		path[length] = '\0';
 	}
-	if (dir != NULL)
-	{
-		int error = errno;
-
-		closedir(dir);
-		errno = error;
-	}
-	return ok;
-}
-
-bool
-ha_files_empty(const char *path)
-{
-	changed = ha_path("%s", path);
-	return empty_open(open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), 0);
-}
-
-bool
-ha_files_remove_tree(const char *path)
-{
-	changed = ha_path("%s", path);
-	if (unlink(path) == 0 || errno == ENOENT)
-		return true;
-	if (errno != EISDIR && errno != EPERM)
-		return false;
-	return empty_open(open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC), 0) && rmdir(path) == 0;
-}
-
-bool
-ha_files_sync_directory(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	bool ok = fd >= 0 && fsync(fd) == 0;
-	int error = errno;
-
-	changed = ha_path("%s", path);
-	if (fd >= 0)
-		close(fd);
+	removal->depth--;
+	error = errno;
+	closedir(dir);
 	errno = error;
 	return ok;
 }
 
 static bool
-sync_parent(const char *path)
+remove_entry(int parent, const char *name, Removal *removal)
+{
+	if (unlinkat(parent, name, 0) == 0 || errno == ENOENT)
+		return true;
+	if ((errno == EISDIR || errno == EPERM) && removal->depth < DEPTH_MAX)
+	{
+		int refusal = errno;
+		int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+		/* EPERM can also mean a file that we may not remove, and is then the reason to report. */
+		if (fd < 0 && errno == ENOTDIR)
+			errno = refusal;
+		else if (!empty_open(fd, removal))
+			return false;
+		else if (unlinkat(parent, name, AT_REMOVEDIR) == 0)
+			return true;
+	}
+	return ha_file_fault(removal->fault, HA_FILE_REMOVE, removal->path.text);
+}
+
+bool
+ha_files_empty(const char *path, HaFault *fault)
+{
+	Removal removal = {.path = ha_path("%s", path), .fault = fault};
+
+	return empty_open(open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), &removal);
+}
+
+bool
+ha_files_remove_tree(const char *path, HaFault *fault)
+{
+	Removal removal = {.path = ha_path("%s", path), .fault = fault};
+
+	return remove_entry(AT_FDCWD, path, &removal);
+}
+
+bool
+ha_files_sync_directory(const char *path, HaFault *fault)
+{
+	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	bool ok;
+
+	if (fd < 0)
+		return ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, path);
+	ok = fsync(fd) == 0 || ha_file_fault(fault, HA_FILE_SYNC, path);
+	close_keeping_errno(fd);
+	return ok;
+}
+
+static bool
+sync_parent(const char *path, HaFault *fault)
 {
 	char parent[PATH_MAX] = ".";
 	const char *slash = strrchr(path, '/');
 
 	if (slash != NULL)
 		snprintf(parent, sizeof(parent), "%.*s", slash == path ? 1 : (int) (slash - path), path);
-	return ha_files_sync_directory(parent);
+	return ha_files_sync_directory(parent, fault);
 }
 
 static bool
@@ -210,117 +252,114 @@ write_all(int fd, const void *bytes, size_t count)
 	return true;
 }
 
-/* Keeps errno. */
-static void
-drop(int fd, const char *path)
+/* Keeps errno, and returns false. */
+static bool
+drop(const char *path)
 {
 	int error = errno;
 
-	if (fd >= 0)
-		close(fd);
 	(void) unlink(path);
 	errno = error;
+	return false;
+}
+
+/* This function closes a new file. The file is made durable if it is complete, and is removed otherwise. */
+static bool
+finish_file(int fd, const char *path, bool complete, HaFault *fault)
+{
+	if (complete && fsync(fd) != 0)
+		complete = ha_file_fault(fault, HA_FILE_SYNC, path);
+	if (!complete)
+	{
+		close_keeping_errno(fd);
+		return drop(path);
+	}
+	if (close(fd) == 0)
+		return true;
+	ha_file_fault(fault, HA_FILE_WRITE, path);
+	return drop(path);
 }
 
 /* `like`: the file whose mode and owner it gets; NULL = none. */
 static bool
-replace(const char *real, const void *bytes, size_t count, mode_t mode, const struct stat *like)
+replace(const char *real, const void *bytes, size_t count, mode_t mode, const struct stat *like, HaFault *fault)
 {
 	char temporary[PATH_MAX];
+	bool complete;
 	int fd;
 
-	changed = ha_path("%s", real);
-	if (snprintf(temporary, sizeof(temporary), "%s.new", real) >= (int) sizeof(temporary))
-	{
-		errno = ENAMETOOLONG;
-		return false;
-	}
+	if (!copy_path(temporary, real, ".new"))
+		return ha_file_fault(fault, HA_FILE_WRITE, real);
 	(void) unlink(temporary);
 	fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
 	if (fd < 0)
-		return false;
+		return ha_file_fault(fault, HA_FILE_WRITE, temporary);
 	if (like != NULL &&
 		(fchmod(fd, like->st_mode & 07777) != 0 || (geteuid() == 0 && fchown(fd, like->st_uid, like->st_gid) != 0)))
-	{
-		drop(fd, temporary);
+		complete = ha_file_fault(fault, HA_FILE_SET_PERMISSIONS, temporary);
+	else
+		complete = write_all(fd, bytes, count) || ha_file_fault(fault, HA_FILE_WRITE, temporary);
+	if (!finish_file(fd, temporary, complete, fault))
 		return false;
-	}
-	if (!write_all(fd, bytes, count) || fsync(fd) != 0 || close(fd) != 0)
-	{
-		drop(-1, temporary);
-		return false;
-	}
-	if (rename(temporary, real) != 0)
-	{
-		drop(-1, temporary);
-		return false;
-	}
-	return sync_parent(real);
+	if (!ha_files_rename(temporary, real, fault))
+		return drop(temporary);
+	return sync_parent(real, fault);
 }
 
 bool
-ha_files_write(const char *path, const void *bytes, size_t count, mode_t mode)
+ha_files_write(const char *path, const void *bytes, size_t count, mode_t mode, HaFault *fault)
 {
-	return replace(path, bytes, count, mode, NULL);
+	return replace(path, bytes, count, mode, NULL, fault);
 }
 
 bool
-ha_files_edit(const char *path, const void *bytes, size_t count)
+ha_files_edit(const char *path, const void *bytes, size_t count, HaFault *fault)
 {
 	char real[PATH_MAX];
 	struct stat about;
 	bool exists = realpath(path, real) != NULL && stat(real, &about) == 0;
 
-	return replace(exists ? real : path, bytes, count, 0600, exists ? &about : NULL);
+	return replace(exists ? real : path, bytes, count, 0600, exists ? &about : NULL, fault);
 }
 
 bool
-ha_files_write_line(const char *directory, const char *name, const char *text)
+ha_files_write_line(const char *directory, const char *name, const char *text, HaFault *fault)
 {
 	char path[PATH_MAX];
 	char line[2048];
 	int length = snprintf(line, sizeof(line), "%.2000s\n", text);
 
-	return ha_files_path(path, directory, name) && ha_files_write(path, line, (size_t) length, S_IRUSR | S_IWUSR);
+	if (!ha_files_path(path, directory, name))
+		return ha_file_fault(fault, HA_FILE_ACCESS, directory);
+	return ha_files_write(path, line, (size_t) length, S_IRUSR | S_IWUSR, fault);
+}
+
+static bool
+remove_file(const char *path, HaFault *fault)
+{
+	return unlink(path) == 0 || errno == ENOENT || ha_file_fault(fault, HA_FILE_REMOVE, path);
 }
 
 bool
-ha_files_remove(const char *directory, const char *name)
+ha_files_remove(const char *directory, const char *name, HaFault *fault)
 {
 	char path[PATH_MAX];
 
-	changed = ha_path("%s/%s", directory, name);
-	return ha_files_path(path, directory, name) && (unlink(path) == 0 || errno == ENOENT);
+	if (!ha_files_path(path, directory, name))
+		return ha_file_fault(fault, HA_FILE_ACCESS, directory);
+	return remove_file(path, fault);
 }
 
 bool
-ha_files_rename(const char *from, const char *to)
+ha_files_rename(const char *from, const char *to, HaFault *fault)
 {
-	changed = ha_path("%s", from);
-	return rename(from, to) == 0;
+	return rename(from, to) == 0 || ha_file_fault_rename(fault, from, to);
 }
 
 void
 ha_files_discard(const char *path)
 {
-	changed = ha_path("%s", path);
-	ha_files_warn_unless(unlink(path) == 0);
-}
-
-/* A worker meets the same failure at each turn, and says it once. */
-void
-ha_files_warn_unless(bool ok)
-{
-	static HaPath told;
-	int error = errno;
-
-	if (!ok && error != ENOENT && strcmp(told.text, changed.text) != 0)
-	{
-		told = changed;
-		ha_fault_clean(changed.text);
-		fprintf(stderr, "pg_haops: warning: could not change \"%s\": %s\n", changed.text, strerror(error));
-	}
-	errno = error;
+	(void) remove_file(path, HA_FILE_WARN);
 }
 
 int
@@ -379,33 +418,42 @@ ha_files_read(const char *path, size_t limit, size_t *count)
 	return bytes;
 }
 
-bool
-ha_files_copy(const char *from, const char *to)
+static bool
+copy_bytes(int in, const char *from, int out, const char *to, HaFault *fault)
 {
-	int in = open(from, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-	int out = in < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
 	char *bytes = malloc(COPY_BYTES);
-	bool ok = in >= 0 && out >= 0 && bytes != NULL;
+	bool ok = bytes != NULL || ha_file_fault(fault, HA_FILE_READ, from);
 
-	changed = ha_path("%s", to);
 	while (ok)
 	{
 		ssize_t got = read(in, bytes, COPY_BYTES);
 
-		if (got < 0 && errno == EINTR)
-			continue;
 		if (got == 0)
 			break;
-		ok = got > 0 && write_all(out, bytes, (size_t) got);
+		if (got > 0)
+			ok = write_all(out, bytes, (size_t) got) || ha_file_fault(fault, HA_FILE_WRITE, to);
+		else if (errno != EINTR)
+			ok = ha_file_fault(fault, HA_FILE_READ, from);
 	}
-	ok = ok && fsync(out) == 0;
 	free(bytes);
-	if (in >= 0)
-		close(in);
-	if (out >= 0 && !ok)
-		drop(out, to);
-	else if (out >= 0)
-		close(out);
+	return ok;
+}
+
+bool
+ha_files_copy(const char *from, const char *to, HaFault *fault)
+{
+	int in = open(from, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	int out;
+	bool ok;
+
+	if (in < 0)
+		return ha_file_fault(fault, HA_FILE_READ, from);
+	out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+	if (out < 0)
+		ok = ha_file_fault(fault, HA_FILE_WRITE, to);
+	else
+		ok = finish_file(out, to, copy_bytes(in, from, out, to, fault), fault);
+	close_keeping_errno(in);
 	return ok;
 }
 

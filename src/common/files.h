@@ -1,8 +1,12 @@
 /*
  * files.h: small files and folders, written so that a crash leaves either the old content or the new one.
  *
- * These functions wait for the disk, so the ha worker never calls them. Errors are in errno unless a function says
- * otherwise. Functions that remove or copy do not follow symbolic links below the named path.
+ * These functions wait for the disk, so the ha worker never calls them. Functions that remove or copy do not follow
+ * symbolic links below the named path.
+ *
+ * Errors are in errno unless a function says otherwise. A function that changes something also fills in a fault, with
+ * the step and the path that failed, such as a file deep in a tree. A function that only looks takes no fault, because
+ * a missing file is an answer for most callers; the others call ha_file_fault().
  */
 #ifndef HA_COMMON_FILES_H
 #define HA_COMMON_FILES_H
@@ -13,6 +17,8 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
+
+#include "common/file_fault.h"
 
 /* directory/name into path[PATH_MAX]; false (and an empty path) when it is too long. */
 extern bool ha_files_path(char path[PATH_MAX], const char *directory, const char *name);
@@ -34,47 +40,43 @@ extern bool ha_files_lets_others_in(const char *directories);
 extern bool ha_files_can_fill(const char *path);
 
 /* Makes the directory and what is missing above it. An existing one is fine. */
-extern bool ha_files_make_directory(const char *path, mode_t mode);
+[[nodiscard]] extern bool ha_files_make_directory(const char *path, mode_t mode, HaFault *fault);
 
 /* Removes it and all that is below; a missing one is fine. */
-extern bool ha_files_remove_tree(const char *path);
+[[nodiscard]] extern bool ha_files_remove_tree(const char *path, HaFault *fault);
 
 /* Removes all that is in the directory, which stays. */
-extern bool ha_files_empty(const char *path);
+[[nodiscard]] extern bool ha_files_empty(const char *path, HaFault *fault);
 
-extern bool ha_files_rename(const char *from, const char *to);
+[[nodiscard]] extern bool ha_files_rename(const char *from, const char *to, HaFault *fault);
 
-/* This function removes a file if it is there, and warns as ha_files_warn_unless() does if it cannot. */
+/* This function removes a file if it is there, and warns as with HA_FILE_WARN if it cannot. */
 extern void ha_files_discard(const char *path);
 
-/*
- * The argument is the result of a function of this file that changes something, and whose failure must not stop the
- * caller. The warning goes to standard error, which is the log in a server, unless the path is missing.
- */
-extern void ha_files_warn_unless(bool ok);
-
 /* Makes names in the directory durable. */
-extern bool ha_files_sync_directory(const char *path);
+[[nodiscard]] extern bool ha_files_sync_directory(const char *path, HaFault *fault);
 
 /*
  * Writes the whole file: to path.new, durable, then renamed into place, and that durable too. It replaces whatever has
  * the name, a symbolic link too.
  */
-extern bool ha_files_write(const char *path, const void *bytes, size_t count, mode_t mode);
+[[nodiscard]] extern bool
+ha_files_write(const char *path, const void *bytes, size_t count, mode_t mode, HaFault *fault);
 
 /* The same for a file of the DBA's: a symbolic link is followed, and mode and owner are kept; a new one gets 0600. */
-extern bool ha_files_edit(const char *path, const void *bytes, size_t count);
+[[nodiscard]] extern bool ha_files_edit(const char *path, const void *bytes, size_t count, HaFault *fault);
 
 /* directory/name with one line of text, 0600; and gone, if it was there. */
-extern bool ha_files_write_line(const char *directory, const char *name, const char *text);
-extern bool ha_files_remove(const char *directory, const char *name);
+[[nodiscard]] extern bool
+ha_files_write_line(const char *directory, const char *name, const char *text, HaFault *fault);
+[[nodiscard]] extern bool ha_files_remove(const char *directory, const char *name, HaFault *fault);
 
 /* Reads all of a regular file, up to `limit` bytes (EFBIG beyond), with a zero after it. NULL with errno; to be freed.
  */
 extern char *ha_files_read(const char *path, size_t limit, size_t *count);
 
 /* Copies one regular file, durable; `to` must not exist. */
-extern bool ha_files_copy(const char *from, const char *to);
+[[nodiscard]] extern bool ha_files_copy(const char *from, const char *to, HaFault *fault);
 
 /*
  * This function is glob() for a pattern below a directory, whose name may have any characters. Either may be empty,

@@ -37,7 +37,5 @@ ha_format_check_member(const char *state_directory, HaFault *fault)
 bool
 ha_format_mark_member(const char *state_directory, HaFault *fault)
 {
-	return ha_files_write_line(state_directory, HA_FORMAT_MEMBER_FILE, ha_path("%d", HA_FORMAT_MEMBER).text) ||
-		ha_fault(fault, NULL, "could not write file \"%s/" HA_FORMAT_MEMBER_FILE "\": %s", state_directory,
-				 strerror(errno));
+	return ha_files_write_line(state_directory, HA_FORMAT_MEMBER_FILE, ha_path("%d", HA_FORMAT_MEMBER).text, fault);
 }

@@ -129,7 +129,7 @@ ha_private_may_claim(const char *directory, HaFault *fault)
 		length--; /* lstat() would follow the link */
 	snprintf(name, sizeof(name), "%.*s", (int) length, directory);
 	if (lstat(name, &link) != 0)
-		return errno == ENOENT || ha_fault(fault, NULL, "could not access \"%s\": %s", name, strerror(errno));
+		return errno == ENOENT || ha_file_fault(fault, HA_FILE_ACCESS, name);
 	if ((link.st_uid == geteuid() || link.st_uid == 0) && (stat(name, &about) != 0 || about.st_uid == geteuid()))
 		return true;
 	return ha_fault(fault,
@@ -145,7 +145,7 @@ holds_ours_only(const char *directory, HaFault *fault)
 	DIR *dir = opendir(directory);
 	const struct dirent *entry;
 	struct stat about;
-	bool ok = dir != NULL || ha_fault(fault, NULL, "could not open directory \"%s\": %s", directory, strerror(errno));
+	bool ok = dir != NULL || ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, directory);
 
 	while (ok && (entry = readdir(dir)) != NULL)
 	{
@@ -164,8 +164,8 @@ ha_private_claim(const char *directory, HaFault *fault)
 {
 	struct stat about;
 
-	if (!ha_files_make_directory(directory, 0700))
-		return ha_fault(fault, NULL, "could not create directory \"%s\": %s", directory, strerror(errno));
+	if (!ha_files_make_directory(directory, 0700, fault))
+		return false;
 	if (!ha_private_may_claim(directory, fault))
 		return false;
 	if (stat(directory, &about) == 0 && ((about.st_mode & 0022) == 0 || chmod(directory, about.st_mode & 07755) == 0))

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "common/file_fault.h"
 #include "common/path.h"
 #include "common/pure/foreign_message.h"
 #include "common/secret.h"
@@ -92,7 +93,7 @@ explain(const HaEtcd *etcd, CURLcode code, const char *detail, HaFault *fault)
 												 curl_easy_strerror(code));
 	for (int i = HA_ETCD_CA_FILE; i <= HA_ETCD_KEY_FILE; i++)
 		if (etcd->options.value[i] != NULL && access(etcd->options.value[i], R_OK) != 0)
-			ha_fault(fault, NULL, "could not read file \"%s\": %s", etcd->options.value[i], strerror(errno));
+			ha_file_fault(fault, HA_FILE_READ, etcd->options.value[i]);
 }
 
 /* Sends what the caller has set on the current handle. */

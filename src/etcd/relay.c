@@ -65,8 +65,8 @@ save_sequence(void)
 
 	if (arbiter->highest == relay.saved_sequence || !(relay.look.idle || new_term) ||
 		!ha_files_write_line(relay.directory, SEQUENCE_FILE,
-							 ha_path("%s %" PRIu64, ha_uuid_text(&relay.store.incarnation).text, arbiter->highest)
-								 .text))
+							 ha_path("%s %" PRIu64, ha_uuid_text(&relay.store.incarnation).text, arbiter->highest).text,
+							 HA_FAULT_IGNORED))
 		return;
 	relay.saved_sequence = arbiter->highest;
 	relay.saved_term = arbiter->known.hard.term;

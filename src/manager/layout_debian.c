@@ -118,11 +118,19 @@ rewrite_file(const char *file, bool only_checks, HaFault *fault)
 		free(text);
 		text = next;
 	}
-	if (text != NULL)
-		ok = strcmp(text, before) == 0 || (only_checks ? can_edit(file) : ha_files_edit(file, text, strlen(text)));
+	if (text == NULL && !ok)
+		ha_fault(fault, NULL, "out of memory");
+	else if (text == NULL || strcmp(text, before) == 0)
+		ok = true;
+	else if (only_checks)
+		ok = can_edit(file) || ha_file_fault(fault, HA_FILE_WRITE, file);
+	else
+		ok = ha_files_edit(file, text, strlen(text), fault);
 	if (!ok)
-		(void) ha_fault(fault, "let the server's owner write in the directory of that file",
-						"could not change the paths in \"%s\": %s", file, strerror(errno));
+	{
+		ha_fault_prefix(fault, "could not change the paths in \"%s\": ", file);
+		ha_fault_hint(fault, "let the server's owner write in the directory of that file");
+	}
 	free(before);
 	free(text);
 	return ok;
@@ -220,16 +228,16 @@ why_data_stays(const char *data)
 }
 
 /* The folder of the old version is removed if nothing else is in it. */
-static bool
-move_directory(const char *from, const char *to)
+[[nodiscard]] static bool
+move_directory(const char *from, const char *to, HaFault *fault)
 {
 	HaPath folder = parent_of(to);
 	mode_t mask = umask(022);
-	bool ok = ha_files_make_directory(folder.text, 0755);
+	bool ok = ha_files_make_directory(folder.text, 0755, fault);
 
 	umask(mask);
-	ok = ok && ha_files_sync_directory(parent_of(folder.text).text) && rename(from, to) == 0 &&
-		ha_files_sync_directory(folder.text) && ha_files_sync_directory(parent_of(from).text);
+	ok = ok && ha_files_sync_directory(parent_of(folder.text).text, fault) && ha_files_rename(from, to, fault) &&
+		ha_files_sync_directory(folder.text, fault) && ha_files_sync_directory(parent_of(from).text, fault);
 	if (ok)
 		(void) rmdir(parent_of(from).text);
 	return ok;
@@ -279,9 +287,14 @@ move_data(HaLocal *local, HaFault *fault)
 
 	if (why_data_stays(local->data).text[0] == '\0')
 	{
-		has_moved = move_directory(from, to);
+		HaFault unmoved;
+
+		has_moved = move_directory(from, to, &unmoved);
 		if (!has_moved && !ha_files_exists(from))
-			return ha_fault(fault, NULL, "could not move \"%s\" to \"%s\": %s", from, to, strerror(errno));
+		{
+			*fault = unmoved;
+			return ha_fault_prefix(fault, "could not move \"%s\" to \"%s\": ", from, to);
+		}
 		if (has_moved)
 			follow_data(local, ha_machine_absolute(to).text);
 	}
@@ -355,9 +368,8 @@ ha_layout_switch_debian(HaLocal *local, const char *programs, HaFault *fault)
 		if (!check_room(fault) || !move_data(local, fault) || !rewrite_files(local, false, fault) ||
 			!ha_server_switch(fault))
 			return false;
-		if (!move_directory(plan.old.config.text, plan.new.config.text))
-			return ha_fault(fault, NULL, "could not rename \"%s\" to \"%s\": %s", plan.old.config.text,
-							plan.new.config.text, strerror(errno));
+		if (!move_directory(plan.old.config.text, plan.new.config.text, fault))
+			return false;
 	}
 	follow(local->key_file, local->config, plan.new.config.text);
 	snprintf(local->config, sizeof(local->config), "%s", plan.new.config.text);

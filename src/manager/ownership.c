@@ -29,10 +29,12 @@ ha_machine_hand_over(const char *directory, const struct passwd *account, HaFaul
 		return true;
 	*strrchr(parent.text, '/') = '\0';
 	mask = umask(022);
-	ok = (parent.text[0] == '\0' || ha_files_make_directory(parent.text, 0755)) &&
-		(mkdir(directory, 0700) == 0 || errno == EEXIST) && lchown(directory, account->pw_uid, account->pw_gid) == 0;
+	ok = (parent.text[0] == '\0' || ha_files_make_directory(parent.text, 0755, fault)) &&
+		(mkdir(directory, 0700) == 0 || errno == EEXIST || ha_file_fault(fault, HA_FILE_CREATE_DIRECTORY, directory)) &&
+		(lchown(directory, account->pw_uid, account->pw_gid) == 0 ||
+		 ha_file_fault(fault, HA_FILE_SET_PERMISSIONS, directory));
 	umask(mask);
-	return ok || ha_fault(fault, NULL, "could not create \"%s\": %s", directory, strerror(errno));
+	return ok;
 }
 
 bool

@@ -205,10 +205,10 @@ ha_unit_write(const HaUnit *unit, HaFault *fault)
 		return ha_fault(fault, NULL, "the service's command is too long");
 	mask = umask(022); /* Other accounts read the file to find the server. */
 	*strrchr(folder.text, '/') = '\0';
-	written = ha_files_make_directory(folder.text, 0755) && ha_files_sync_directory(HA_UNIT_FOLDER) &&
-		ha_files_write(unit->file.text, unit->text, strlen(unit->text), 0644);
+	written = ha_files_make_directory(folder.text, 0755, fault) && ha_files_sync_directory(HA_UNIT_FOLDER, fault) &&
+		ha_files_write(unit->file.text, unit->text, strlen(unit->text), 0644, fault);
 	umask(mask);
-	return written || ha_fault(fault, NULL, "could not write \"%s\": %s", unit->file.text, strerror(errno));
+	return written;
 }
 
 bool
@@ -248,7 +248,7 @@ ha_unit_remove(const HaUnit *unit, HaFault *fault)
 	if (!is_drop_in && !(systemctl("stop", unit->name, fault) && systemctl("disable", unit->name, fault)))
 		return false;
 	if (unit->file.text[0] != '\0' && unlink(unit->file.text) != 0)
-		return ha_fault(fault, NULL, "could not remove \"%s\": %s", unit->file.text, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_REMOVE, unit->file.text);
 	(void) rmdir(folder.text);
 	return systemctl("daemon-reload", NULL, fault);
 }

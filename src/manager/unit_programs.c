@@ -331,10 +331,9 @@ write_drop_in(const HaUnit *unit, const char *programs, HaFault *fault)
 	}
 	if (drop_in.text[head] != '\0')
 		return ha_unit_write(&drop_in, fault);
-	if (unlink(drop_in.file.text) == 0 ? ha_files_sync_directory(ha_path(HA_UNIT_FOLDER "/%s.d", unit->name).text) :
-										 errno == ENOENT)
-		return true;
-	return ha_fault(fault, NULL, "could not remove \"%s\": %s", drop_in.file.text, strerror(errno));
+	if (unlink(drop_in.file.text) != 0)
+		return errno == ENOENT || ha_file_fault(fault, HA_FILE_REMOVE, drop_in.file.text);
+	return ha_files_sync_directory(ha_path(HA_UNIT_FOLDER "/%s.d", unit->name).text, fault);
 }
 
 static void
@@ -364,7 +363,7 @@ rewrite_own(const HaUnit *unit, const char *programs, HaFault *fault)
 	const char *rest = text;
 
 	if (text == NULL)
-		return ha_fault(fault, NULL, "could not read \"%s\": %s", unit->file.text, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_READ, unit->file.text);
 	own = *unit;
 	own.text[0] = '\0';
 	for (HaSpan line; ha_conf_next(&rest, &line);)

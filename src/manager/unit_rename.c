@@ -26,9 +26,8 @@ move(const char *from, const char *to, HaFault *fault)
 {
 	if (ha_files_exists(to) && ha_unit_directory_of(to).text[0] == '\0')
 		return true;
-	return (rename(from, to) == 0 && ha_files_sync_directory(folder_of(to).text) &&
-			ha_files_sync_directory(folder_of(from).text)) ||
-		ha_fault(fault, NULL, "could not rename \"%s\" to \"%s\": %s", from, to, strerror(errno));
+	return ha_files_rename(from, to, fault) && ha_files_sync_directory(folder_of(to).text, fault) &&
+		ha_files_sync_directory(folder_of(from).text, fault);
 }
 
 static bool

@@ -71,13 +71,11 @@ ha_vacate(HaVacated *vacated, const HaLocalPlaces *places, bool wal_placed, HaFa
 						(int) pid, data);
 	if (ha_pgdata_in_use(data, &pid) && !(vacated->stopped = ha_manager()->stop(fault)))
 		return false;
-	if (rename(data, kept.text) != 0)
-		return ha_fault(fault, "empty the directory manually, then run the command without --replace",
-						"could not rename \"%s\": %s", data, strerror(errno));
+	if (!ha_files_rename(data, kept.text, fault))
+		return ha_fault_hint(fault, "empty the directory manually, then run the command without --replace");
 	vacated->kept = kept;
 	ha_command_say("moved the existing data directory to \"%s\"", kept.text);
-	return mkdir(data, 0700) == 0 ||
-		ha_fault(fault, NULL, "could not create directory \"%s\": %s", data, strerror(errno));
+	return mkdir(data, 0700) == 0 || ha_file_fault(fault, HA_FILE_CREATE_DIRECTORY, data);
 }
 
 void

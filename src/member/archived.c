@@ -27,7 +27,7 @@ ha_archived_mark(const char *data, const char *below, HaFault *fault)
 	char wal[PATH_MAX];
 	DIR *dir = ha_files_path(wal, data, "pg_wal") ? opendir(wal) : NULL;
 	const struct dirent *entry;
-	bool ok = dir != NULL;
+	bool ok = dir != NULL || ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, wal);
 
 	while (ok && (entry = readdir(dir)) != NULL)
 	{
@@ -38,11 +38,12 @@ ha_archived_mark(const char *data, const char *below, HaFault *fault)
 		snprintf(ready, sizeof(ready), "%s/archive_status/%.24s.ready", wal, name);
 		snprintf(done, sizeof(done), "%s/archive_status/%.24s.done", wal, name);
 		if (strlen(name) == SEGMENT_NAME_LENGTH && (below == NULL || strcmp(name, below) < 0))
-			ok = ha_files_exists(ready) || ha_files_exists(done) || mknod(done, S_IFREG | 0600, 0) == 0;
+			ok = ha_files_exists(ready) || ha_files_exists(done) || mknod(done, S_IFREG | 0600, 0) == 0 ||
+				ha_file_fault(fault, HA_FILE_WRITE, done);
 	}
 	if (dir != NULL)
 		closedir(dir);
-	return ok || ha_fault(fault, NULL, "could not write to directory \"%s/archive_status\": %s", wal, strerror(errno));
+	return ok;
 }
 
 void
@@ -85,12 +86,12 @@ ha_archived_keep_pending(const HaLocal *local, HaLsn fork, uint32_t segment_byte
 		if (strlen(name) < SEGMENT_NAME_LENGTH || strcmp(name + SEGMENT_NAME_LENGTH, ".ready") != 0 ||
 			sscanf(name, "%*8X%8X%8X", &high, &low) != 2 || ((HaLsn) high << 32) + (low + 1ULL) * segment_bytes > fork)
 			continue;
-		if (ha_files_make_directory(folder.text, 0700) && link(from.text, to.text) != 0 && errno != EEXIST &&
-			ha_files_space(folder.text) > SPARE_BYTES)
-			ha_files_warn_unless(ha_files_copy(from.text, to.text));
+		if (ha_files_make_directory(folder.text, 0700, HA_FAULT_IGNORED) && link(from.text, to.text) != 0 &&
+			errno != EEXIST && ha_files_space(folder.text) > SPARE_BYTES)
+			(void) ha_files_copy(from.text, to.text, HA_FILE_WARN);
 	}
 	free(marks);
-	ha_files_warn_unless(ha_files_sync_directory(folder.text));
+	(void) ha_files_sync_directory(folder.text, HA_FILE_WARN);
 }
 
 void
@@ -126,7 +127,7 @@ has_history(const HaLocal *local, const char *command, HaTli tli)
 {
 	bool found = ha_archived_fetch(local, command, ha_path("%08X.history", tli).text, FETCHED, FETCH_LIMIT_US);
 
-	ha_files_warn_unless(ha_files_remove(local->data, FETCHED));
+	(void) ha_files_remove(local->data, FETCHED, HA_FILE_WARN);
 	return found;
 }
 

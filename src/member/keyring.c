@@ -84,12 +84,6 @@ ha_keyring_of_role(const HaKeyring *ring, const char *role)
 	return ring->two && strcmp(ha_login_role(&ring->also), role) == 0 ? &ring->also : NULL;
 }
 
-static bool
-write_failed(const char *path, HaFault *fault)
-{
-	return ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
-}
-
 bool
 ha_keyring_remove_second(const char *path, HaFault *fault)
 {
@@ -98,12 +92,10 @@ ha_keyring_remove_second(const char *path, HaFault *fault)
 	for (int i = 0; i < 2; i++)
 	{
 		if (!other_path(other, path, i) || (ha_files_exists(other) && unlink(other) != 0 && errno != ENOENT))
-			return write_failed(other, fault);
+			return ha_file_fault(fault, HA_FILE_REMOVE, other);
 	}
 	snprintf(other, sizeof(other), "%s", path);
-	if (!ha_files_sync_directory(dirname(other))) /* else the old key is back after a loss of power */
-		return write_failed(other, fault);
-	return true;
+	return ha_files_sync_directory(dirname(other), fault); /* else the old key is back after a loss of power */
 }
 
 static bool
@@ -123,10 +115,10 @@ use(const char *path, const HaKey *key, HaKeyring *ring, HaFault *fault)
 	char old[PATH_MAX];
 	char next[PATH_MAX];
 
-	if (!other_path(old, path, OLD) || !other_path(next, path, NEXT) || !ha_key_write(old, &ring->key))
-		return write_failed(old, fault);
-	if (!ha_key_write(path, key))
-		return write_failed(path, fault);
+	if (!other_path(old, path, OLD) || !other_path(next, path, NEXT))
+		return ha_fault(fault, NULL, "path \"%s\" is too long", path);
+	if (!ha_key_write(old, &ring->key, fault) || !ha_key_write(path, key, fault))
+		return false;
 	ha_files_discard(next);
 	ring->also = ring->key;
 	ring->key = *key;
@@ -168,8 +160,10 @@ ha_keyring_step(const char *path, HaKeyStep step, const HaKey *key, HaKeyring *r
 	if (step == HA_KEY_CLAIM && ring->two && !kept && is_young(path))
 		return ha_fault(fault, NULL,
 						HA_KEY_OTHER_CHANGE " began a moment ago: wait until it ends, or one minute if it failed");
-	if (!other_path(next, path, NEXT) || !ha_key_write(next, key))
-		return write_failed(next, fault);
+	if (!other_path(next, path, NEXT))
+		return ha_fault(fault, NULL, "path \"%s\" is too long", path);
+	if (!ha_key_write(next, key, fault))
+		return false;
 	ring->also = *key;
 	ring->two = true;
 	return true;

@@ -16,6 +16,7 @@
 #include "common/clock.h"
 #include "pgtools/conffile.h"
 #include "common/files.h"
+#include "common/path.h"
 #include "common/format.h"
 #include "peer/operator.h"
 #include "common/private.h"
@@ -32,7 +33,7 @@ owned_by_us(const char *path, HaFault *fault)
 	struct stat about;
 
 	if (stat(path, &about) != 0)
-		return ha_fault(fault, NULL, "could not access \"%s\": %s", path, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_ACCESS, path);
 	if (about.st_uid == geteuid() && about.st_uid != 0)
 		return true;
 	owner = getpwuid(about.st_uid);
@@ -177,7 +178,7 @@ ha_local_settle(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 	int major;
 
 	if (realpath(local->data, real) == NULL)
-		return ha_fault(fault, NULL, "could not access \"%s\": %s", local->data, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_ACCESS, local->data);
 	memcpy(local->data, real, sizeof(real));
 	if (!owned_by_us(local->data, fault) || !ha_pgdata_major(local->data, &major, fault))
 		return false;
@@ -342,15 +343,14 @@ ha_local_read_key(const char *path, HaKey *key, HaFault *fault)
 bool
 ha_local_make_state(const HaLocal *local, HaFault *fault)
 {
-	char folder[PATH_MAX];
-	bool ok = ha_files_path(folder, local->data, HA_LOCAL_FOLDER) && ha_files_make_directory(folder, 0700);
+	HaPath folder = ha_path("%s/" HA_LOCAL_FOLDER, local->data);
+	bool ok = ha_files_make_directory(folder.text, 0700, fault);
 
 	if (ok && !ha_private_claim(local->state, fault))
 		return false;
-	ok = ok && chmod(local->state, 0700) == 0 && ha_files_sync_directory(folder) &&
-		ha_files_sync_directory(local->data);
-	return ok ||
-		ha_fault(fault, NULL, "could not create the state directory \"%s\": %s", local->state, strerror(errno));
+	ok = ok && (chmod(local->state, 0700) == 0 || ha_file_fault(fault, HA_FILE_SET_PERMISSIONS, local->state)) &&
+		ha_files_sync_directory(folder.text, fault) && ha_files_sync_directory(local->data, fault);
+	return ok || ha_fault_prefix(fault, "could not create the state directory \"%s\": ", local->state);
 }
 
 bool
@@ -368,13 +368,12 @@ ha_local_note_request(const HaLocal *local, HaEventCode what, const char *host, 
 	ha_operator_account(asker);
 	asker[strcspn(asker, "\n")] = '\0';
 	strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%S UTC", gmtime(&now));
-	ok = fd >= 0 && dprintf(fd, "%s\n", HA_EVENT(what, asker, when, host, member).text) > 0 && fsync(fd) == 0 &&
-		ha_files_sync_directory(local->state);
+	ok = fd >= 0 && dprintf(fd, "%s\n", HA_EVENT(what, asker, when, host, member).text) > 0 && fsync(fd) == 0;
 	if (!ok)
-		(void) ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
+		ha_file_fault(fault, HA_FILE_WRITE, path);
 	if (fd >= 0)
 		close(fd);
-	return ok;
+	return ok && ha_files_sync_directory(local->state, fault);
 }
 
 bool

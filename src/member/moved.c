@@ -35,12 +35,12 @@ ha_moved_read(const char *state)
 }
 
 bool
-ha_moved_add(const char *state, const HaHard *hard, HaSet members)
+ha_moved_add(const char *state, const HaHard *hard, HaSet members, HaFault *fault)
 {
 	char text[FILE_BYTES_MAX];
 
 	snprintf(text, sizeof(text), "%" PRIu64 " %" PRIx32, hard->term, members | still_kept(ha_moved_read(state), hard));
-	return ha_files_write_line(state, MOVED_FILE, text);
+	return ha_files_write_line(state, MOVED_FILE, text, fault);
 }
 
 bool

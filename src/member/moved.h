@@ -8,6 +8,7 @@
 #ifndef HA_MEMBER_MOVED_H
 #define HA_MEMBER_MOVED_H
 
+#include "common/fault.h"
 #include "consensus/pure/node.h"
 
 typedef struct HaMoved
@@ -19,8 +20,8 @@ typedef struct HaMoved
 /* Of the state directory; no members when there is no such file. */
 extern HaMoved ha_moved_read(const char *state);
 
-/* Adds to those that it remembers, durably. False with errno. */
-extern bool ha_moved_add(const char *state, const HaHard *hard, HaSet members);
+/* Adds to those that it remembers, durably. */
+[[nodiscard]] extern bool ha_moved_add(const char *state, const HaHard *hard, HaSet members, HaFault *fault);
 
 /* Puts the addresses into a configuration that was received. True when that has changed it: it needs a new seal. */
 extern bool ha_moved_keep(HaMoved moved, const HaHard *hard, HaConfig *received);

@@ -34,11 +34,13 @@ ha_spool_write(const char *path, const HaEventRecord *record, uint32_t count, Ha
 	for (uint32_t i = 0; i < count; i++)
 		ha_put_event(&writer, &record[i]);
 	ha_put_u32(&writer, ha_checksum_crc32c(bytes, writer.used));
-	written = !writer.bad && ha_files_write(path, bytes, writer.used, 0600);
+	written = (!writer.bad || ha_fault(fault, NULL, "an event is invalid")) &&
+		ha_files_write(path, bytes, writer.used, 0600, fault);
 	if (!written)
-		(void) ha_fault(fault, "Check the disk and the directory's permissions.",
-						"could not write the cluster's events to \"%s\": %s", path,
-						writer.bad ? "an event is invalid" : strerror(errno));
+	{
+		ha_fault_prefix(fault, "could not write the cluster's events to \"%s\": ", path);
+		ha_fault_hint(fault, "Check the disk and the directory's permissions.");
+	}
 	free(bytes);
 	return written;
 }

@@ -183,7 +183,7 @@ record(Space *space, Stamp stamp)
 		return false;
 	space->recorded = true;
 	space->stamp = stamp;
-	return ha_files_sync_directory(space->base);
+	return ha_files_sync_directory(space->base, HA_FAULT_IGNORED);
 }
 
 static bool
@@ -217,22 +217,22 @@ advance(Space *space)
 
 	/* PostgreSQL leaves the link of a new tablespace to the replay. */
 	if (space->own[0] == '\0' || space->stamp.open)
-		ha_files_warn_unless(ha_files_sync_directory(space->links));
+		(void) ha_files_sync_directory(space->links, HA_FILE_WARN);
 
 	/* The volume may not get ahead of what is durable in `base`: the process before may have ended before its flush. */
-	if (space->recorded ? !ha_files_sync_directory(space->base) : !record_new(space, true))
+	if (space->recorded ? !ha_files_sync_directory(space->base, HA_FAULT_IGNORED) : !record_new(space, true))
 		return;
 	next = (Stamp){.copy = space->stamp.copy, .number = space->stamp.number + 1};
 
 	/* A new name needs no room on a volume that is full. */
 	if (!path_of(path, space->volume, space, next) ||
 		(space->own[0] != '\0' ? rename(space->own, path) != 0 : mkdir(path, 0700) != 0 && errno != EEXIST) ||
-		!ha_files_sync_directory(space->volume) || !record(space, next))
+		!ha_files_sync_directory(space->volume, HA_FAULT_IGNORED) || !record(space, next))
 		return;
 	remove_others(space->base, space);
 	remove_others(space->volume, space);
 	if (ha_files_path(path, space->volume, HA_STAMPS_ACCEPT) && remove(path) == 0)
-		ha_files_warn_unless(ha_files_sync_directory(space->volume));
+		(void) ha_files_sync_directory(space->volume, HA_FILE_WARN);
 }
 
 /*

@@ -50,7 +50,7 @@ ha_watermark_write(const char *state, HaWatermark watermark)
 }
 
 bool
-ha_watermark_remove(const char *state)
+ha_watermark_remove(const char *state, HaFault *fault)
 {
-	return ha_files_remove(state, WATERMARK_FILE);
+	return ha_files_remove(state, WATERMARK_FILE, fault);
 }

@@ -10,6 +10,7 @@
 #ifndef HA_MEMBER_WATERMARK_H
 #define HA_MEMBER_WATERMARK_H
 
+#include "common/fault.h"
 #include "consensus/pure/history.h"
 
 /* The end of a record that is flushed. Timelines count first: their numbers only grow (R17). */
@@ -37,8 +38,7 @@ extern bool ha_watermark_beyond(const char *state, const HaHistory *history);
 /* A failure leaves the one before. May wait for the disk. */
 extern void ha_watermark_write(const char *state, HaWatermark watermark);
 
-/* Before the WAL is shortened or replaced on purpose. Durable with the next flush of the directory; false with errno.
- */
-extern bool ha_watermark_remove(const char *state);
+/* Before the WAL is shortened or replaced on purpose. Durable with the next flush of the directory. */
+[[nodiscard]] extern bool ha_watermark_remove(const char *state, HaFault *fault);
 
 #endif

@@ -77,7 +77,7 @@ keep_own_key(const char *state, const HaKey *cluster_key, const HaUuid *incarnat
 		return false;
 	if (!ha_key_derive(cluster_key, incarnation, key))
 		return ha_fault(fault, NULL, "could not compute an HMAC");
-	return ha_key_write(path, key) || ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
+	return ha_key_write(path, key, fault);
 }
 
 static bool
@@ -118,8 +118,7 @@ choose_incarnation(const char *state, HaUuid *incarnation, HaFault *fault)
 	free(found);
 	if (!ha_mac_random(incarnation->byte, sizeof(incarnation->byte)))
 		return ha_fault(fault, NULL, "could not generate random numbers");
-	return ha_files_write(path, incarnation->byte, sizeof(incarnation->byte), 0600) ||
-		ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
+	return ha_files_write(path, incarnation->byte, sizeof(incarnation->byte), 0600, fault);
 }
 
 /* ---- Joining ---- */
@@ -357,7 +356,7 @@ log_requests(const char *state, const Witness *self)
 		self->log(event.severity, ha_event_message(&event, HA_LANGUAGE_EN).text);
 	}
 	free(text);
-	ha_files_warn_unless(ha_files_remove(state, HA_LOCAL_REQUESTS));
+	(void) ha_files_remove(state, HA_LOCAL_REQUESTS, HA_FILE_WARN);
 }
 
 bool

@@ -36,7 +36,7 @@ ha_editor_run(HaEditor *editor, const char *text, HaFault *fault)
 	*editor = (HaEditor){"/tmp/pg_haops.XXXXXX.conf"};
 	fd = mkstemps(editor->path, strlen(".conf"));
 	if (fd < 0 || dprintf(fd, "%s", text) < 0 || close(fd) != 0)
-		return ha_fault(fault, NULL, "could not write \"%s\": %s", editor->path, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_WRITE, editor->path);
 	if (run_editor(editor->path))
 		editor->text = ha_files_read(editor->path, TEXT_BYTES_MAX, &editor->length);
 	return editor->text != NULL ||

@@ -164,8 +164,7 @@ ha_page_setup_store(HaPageSetup *page, HaFault *fault)
 	(void) ha_page_access_parse(&page->access, line);
 	if (!page->change.reach->is_standalone)
 		return ha_change_apply(&page->change, line, fault);
-	return ha_files_write(own_file(page).text, line, strlen(line), 0600) ||
-		ha_fault(fault, NULL, "could not write \"%s\": %s", own_file(page).text, strerror(errno));
+	return ha_files_write(own_file(page).text, line, strlen(line), 0600, fault);
 }
 
 /* A web process reads the logins once a second, so after a change the first look comes that much later. */

@@ -198,13 +198,13 @@ print_digits(const HaKey *key, char line[DIGITS + 1])
 }
 
 bool
-ha_key_write(const char *path, const HaKey *key)
+ha_key_write(const char *path, const HaKey *key, HaFault *fault)
 {
 	char line[DIGITS + 1];
 	bool ok;
 
 	print_digits(key, line);
-	ok = ha_files_write(path, line, sizeof(line), 0600);
+	ok = ha_files_write(path, line, sizeof(line), 0600, fault);
 	explicit_bzero(line, sizeof(line));
 	return ok;
 }

@@ -9,6 +9,7 @@
 #ifndef HA_PEER_KEY_H
 #define HA_PEER_KEY_H
 
+#include "common/fault.h"
 #include "common/pure/types.h"
 
 #define HA_KEY_SIZE 32
@@ -57,8 +58,8 @@ extern bool ha_key_derive(const HaKey *key, const HaUuid *incarnation, HaKey *ow
 /* Makes a new key and its file (0600, durable), or leaves nothing behind. Never replaces a file. */
 extern HaKeyError ha_key_create(const char *path, HaKey *key);
 
-/* Writes a key that is there already into a file (0600, durable, whole or not at all). False with errno. */
-extern bool ha_key_write(const char *path, const HaKey *key);
+/* Writes a key that is there already into a file (0600, durable, whole or not at all). */
+[[nodiscard]] extern bool ha_key_write(const char *path, const HaKey *key, HaFault *fault);
 
 extern void ha_key_wipe(HaKey *key);
 

@@ -93,7 +93,7 @@ write_cached(const char *name, const char *address)
 
 	if (stat(cache_directory.text, &about) == 0 && about.st_uid == geteuid() &&
 		strcmp(read_cached(name).text, address) != 0)
-		ha_files_warn_unless(ha_files_write(cache_file(name).text, address, strlen(address), 0600));
+		(void) ha_files_write(cache_file(name).text, address, strlen(address), 0600, HA_FILE_WARN);
 }
 
 /* ---- The child ---- */

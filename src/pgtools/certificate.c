@@ -164,12 +164,13 @@ ha_certificate_show(SSL *ssl, const HaKey *key, const char *name)
 /* ---- For clients ---- */
 
 /* Writes what was printed as PEM, and wipes it. */
-static bool
-write_pem(const char *path, BIO *pem)
+[[nodiscard]] static bool
+write_pem(const char *path, BIO *pem, HaFault *fault)
 {
 	char *text = NULL;
 	long length = BIO_get_mem_data(pem, &text);
-	bool ok = length > 0 && ha_files_edit(path, text, (size_t) length);
+	bool ok = (length > 0 || ha_fault(fault, NULL, "OpenSSL reported an error")) &&
+		ha_files_edit(path, text, (size_t) length, fault);
 
 	if (length > 0)
 		OPENSSL_cleanse(text, (size_t) length);
@@ -195,15 +196,16 @@ ha_certificate_make(const char *directory, HaFault *fault)
 	ok = (certificate = issue(&server, &server)) != NULL && (key_pem = BIO_new(BIO_s_mem())) != NULL &&
 		(pem = BIO_new(BIO_s_mem())) != NULL &&
 		PEM_write_bio_PrivateKey(key_pem, server.key, NULL, NULL, 0, NULL, NULL) == 1 &&
-		PEM_write_bio_X509(key_pem, certificate) == 1 && PEM_write_bio_X509(pem, certificate) == 1 &&
-		write_pem(key_path, key_pem) && write_pem(certificate_path, pem);
+		PEM_write_bio_X509(key_pem, certificate) == 1 && PEM_write_bio_X509(pem, certificate) == 1;
+	if (ok)
+		ok = write_pem(key_path, key_pem, fault) && write_pem(certificate_path, pem, fault);
+	else
+		ha_fault(fault, NULL, "%s", errno != 0 ? strerror(errno) : "OpenSSL reported an error");
 	BIO_free(pem);
 	BIO_free(key_pem);
 	X509_free(certificate);
 	EVP_PKEY_free(server.key);
-	return ok ||
-		ha_fault(fault, NULL, "could not create a certificate in \"%s\": %s", directory,
-				 errno != 0 ? strerror(errno) : "OpenSSL reported an error");
+	return ok || ha_fault_prefix(fault, "could not create a certificate in \"%s\": ", directory);
 }
 
 void

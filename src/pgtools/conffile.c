@@ -118,10 +118,11 @@ ha_conffile_set_block(const char *path, const char *lines, HaConfPlace place, Ha
 	bool ok;
 
 	if (text == NULL)
-		return ha_fault(fault,
-						"if postgresql.conf is not in the data directory, specify its directory with "
-						"--config",
-						"could not read file \"%s\": %s", path, strerror(errno));
+	{
+		ha_file_fault(fault, HA_FILE_READ, path);
+		return ha_fault_hint(fault,
+							 "if postgresql.conf is not in the data directory, specify its directory with --config");
+	}
 	edited = ha_conffile_edit(text, lines, place, &marks_bad);
 	free(text);
 	if (edited == NULL && !marks_bad)
@@ -129,11 +130,9 @@ ha_conffile_set_block(const char *path, const char *lines, HaConfPlace place, Ha
 	if (edited == NULL)
 		return ha_fault(fault, "remove the pg_haops block and its marker lines from the file manually",
 						"the pg_haops marker lines in \"%s\" are missing, repeated or out of order", path);
-	ok = ha_files_edit(path, edited, strlen(edited));
+	ok = ha_files_edit(path, edited, strlen(edited), fault);
 	free(edited);
-	if (!ok)
-		return ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
-	return true;
+	return ok;
 }
 
 bool
@@ -168,7 +167,7 @@ ha_conffile_unset(const char *path, const char *const *names, int *count, HaFaul
 	if (text == NULL && errno == ENOENT)
 		return true;
 	if (text == NULL)
-		return ha_fault(fault, NULL, "could not read file \"%s\": %s", path, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_READ, path);
 	for (char *line = text; *line != '\0';)
 	{
 		size_t length = strcspn(line, "\n");
@@ -184,11 +183,9 @@ ha_conffile_unset(const char *path, const char *const *names, int *count, HaFaul
 		line += length;
 	}
 	if (*count > 0)
-		ok = ha_files_edit(path, text, (size_t) (to - text));
+		ok = ha_files_edit(path, text, (size_t) (to - text), fault);
 	free(text);
-	if (!ok)
-		return ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
-	return true;
+	return ok;
 }
 
 bool
@@ -224,7 +221,7 @@ ha_conffile_replace(const char *path, const char *name, const char *part, const 
 	char line[2 * PATH_MAX] = "";
 	const char *last = NULL;
 	char *all = NULL;
-	bool ok = text != NULL || errno == ENOENT;
+	bool ok = text != NULL || errno == ENOENT || ha_file_fault(fault, HA_FILE_READ, path);
 
 	for (const char *at = text; at != NULL && *at != '\0'; at = next_line(at))
 	{
@@ -233,11 +230,11 @@ ha_conffile_replace(const char *path, const char *name, const char *part, const 
 	}
 	*found = last != NULL;
 	if (*found)
-		ok = ha_conffile_add(line, sizeof(line), name, value) &&
-			asprintf(&all, "%.*s%s%s", (int) (last - text), text, line, next_line(last)) > 0 &&
-			(strcmp(all, text) == 0 || ha_files_edit(path, all, strlen(all)));
-	if (!ok)
-		ha_fault(fault, NULL, "could not update file \"%s\": %s", path, strerror(errno));
+		ok = (ha_conffile_add(line, sizeof(line), name, value) ||
+			  ha_fault(fault, NULL, "the value of %s is too long, or contains a line break", name)) &&
+			(asprintf(&all, "%.*s%s%s", (int) (last - text), text, line, next_line(last)) > 0 ||
+			 ha_fault(fault, NULL, "out of memory")) &&
+			(strcmp(all, text) == 0 || ha_files_edit(path, all, strlen(all), fault));
 	free(text);
 	free(all);
 	return ok;
@@ -249,8 +246,10 @@ ha_conffile_keep_line(const char *path, const char *line, HaFault *fault)
 	size_t count = 0;
 	char *text = ha_files_read(path, FILE_BYTES_MAX, &count);
 	char *all = NULL;
-	bool ok = (text != NULL || errno == ENOENT) &&
-		asprintf(&all, "%s%s%s\n", count > 0 ? text : "", count > 0 && text[count - 1] != '\n' ? "\n" : "", line) > 0;
+	bool ok = (text != NULL || errno == ENOENT || ha_file_fault(fault, HA_FILE_READ, path)) &&
+		(asprintf(&all, "%s%s%s\n", count > 0 ? text : "", count > 0 && text[count - 1] != '\n' ? "\n" : "", line) >
+			 0 ||
+		 ha_fault(fault, NULL, "out of memory"));
 	const char *rest = text != NULL ? text : "";
 	bool counts = false;
 
@@ -259,9 +258,7 @@ ha_conffile_keep_line(const char *path, const char *line, HaFault *fault)
 		if (ha_conf_find(line, ha_conf_name(other)).length > 0 || ha_conf_is_include(ha_conf_name(other)))
 			counts = (size_t) other.length == strlen(line) && memcmp(other.at, line, strlen(line)) == 0;
 	}
-	ok = ok && (counts || ha_files_edit(path, all, strlen(all)));
-	if (!ok)
-		ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
+	ok = ok && (counts || ha_files_edit(path, all, strlen(all), fault));
 	free(text);
 	free(all);
 	return ok;

@@ -12,6 +12,7 @@
 #include "peer/resolver.h"
 #include "pgtools/certificate.h"
 #include "common/files.h"
+#include "common/path.h"
 #include "pgtools/login.h"
 #include "common/mac.h"
 
@@ -101,27 +102,26 @@ print_line(const HaKey *key, char *line, size_t size)
 bool
 ha_login_write_passfile(const char *state_directory, const HaKey *key, const HaKey *also, HaFault *fault)
 {
-	char path[PATH_MAX];
+	HaPath path = ha_path("%s/" HA_LOGIN_PASSFILE, state_directory);
 	char lines[2 * (HA_LOGIN_PASSWORD_SIZE + 64)];
-	bool ok = ha_files_path(path, state_directory, HA_LOGIN_PASSFILE) && print_line(key, lines, sizeof(lines) / 2);
+	bool ok = print_line(key, lines, sizeof(lines) / 2);
 
 	if (ok && also != NULL)
 		ok = print_line(also, lines + strlen(lines), sizeof(lines) / 2);
-	ok = ok && ha_files_write(path, lines, strlen(lines), 0600);
+	ok = (ok || ha_fault(fault, NULL, "could not compute an HMAC")) &&
+		ha_files_write(path.text, lines, strlen(lines), 0600, fault);
 	ha_mac_wipe(lines, sizeof(lines));
-	return ok || ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
+	return ok;
 }
 
 bool
 ha_login_write_authority(const char *state_directory, const HaKey *key, const HaKey *also, HaFault *fault)
 {
-	char path[PATH_MAX];
 	char pem[2 * HA_CERTIFICATE_PEM_SIZE];
 
 	if (!ha_certificate_authority(key, pem) || (also != NULL && !ha_certificate_authority(also, pem + strlen(pem))))
 		return ha_fault(fault, NULL, "could not create the cluster's CA certificate with OpenSSL");
-	return (ha_files_path(path, state_directory, HA_LOGIN_AUTHORITY) && ha_files_write(path, pem, strlen(pem), 0600)) ||
-		ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
+	return ha_files_write(ha_path("%s/" HA_LOGIN_AUTHORITY, state_directory).text, pem, strlen(pem), 0600, fault);
 }
 
 void

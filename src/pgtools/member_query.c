@@ -74,8 +74,8 @@ ha_member_copy_file(const HaMemberLogin *login, const char *from, uint32_t size,
 			text, TEXT_BYTES, fault);
 		there = ok && EVP_DecodeBlock(bytes + at, (unsigned char *) text, (int) strlen(text)) > 0;
 	}
-	if (ok && there && !ha_files_write(to, bytes, size, 0600))
-		ok = ha_fault(fault, NULL, "could not write file \"%s\": %s", to, strerror(errno));
+	if (ok && there)
+		ok = ha_files_write(to, bytes, size, 0600, fault);
 	free(text);
 	free(bytes);
 	return ok;

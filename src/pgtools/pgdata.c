@@ -290,12 +290,11 @@ ha_pgdata_major(const char *data, int *major, HaFault *fault)
 {
 	char path[PATH_MAX];
 	char *text = ha_files_path(path, data, "PG_VERSION") ? ha_files_read(path, 64, NULL) : NULL;
-	int error = errno;
 	bool ok = text != NULL && sscanf(text, "%d", major) == 1;
 
+	if (text == NULL && errno != ENOENT && errno != ENOTDIR)
+		return ha_file_fault(fault, HA_FILE_READ, path);
 	free(text);
-	if (text == NULL && error != ENOENT && error != ENOTDIR)
-		return ha_fault(fault, NULL, "could not read data directory \"%s\": %s", data, strerror(error));
 	if (!ok)
 		return ha_fault(fault, NULL, "\"%s\" is not a PostgreSQL data directory: PG_VERSION is missing or invalid",
 						data);

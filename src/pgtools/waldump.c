@@ -84,14 +84,14 @@ find_segment(const HaWaldump *dump, const HaHistory *history, uint32_t entry, Ha
 }
 
 /* Links the files of a timeline from *lsn on under its own names, and moves *lsn past them. False with errno. */
-static bool
-link_timeline(const HaWaldump *dump, const HaHistory *history, uint32_t entry, HaLsn *lsn, const char *links)
+[[nodiscard]] static bool
+link_timeline(const HaWaldump *dump, const HaHistory *history, uint32_t entry, HaLsn *lsn, const char *links,
+			  HaFault *fault)
 {
-	char wal[PATH_MAX];
+	HaPath wal = ha_path("%s/pg_wal", links);
 	char target[sizeof("../../pg_wal/") + HA_WALDUMP_NAME_SIZE] = "../../pg_wal/";
 	char *found = target + strlen(target);
-	bool ok = ha_files_remove_tree(links) && ha_files_make_directory(links, 0700) &&
-		ha_files_path(wal, links, "pg_wal") && ha_files_make_directory(wal, 0700);
+	bool ok = ha_files_remove_tree(links, fault) && ha_files_make_directory(wal.text, 0700, fault);
 
 	while (ok && find_segment(dump, history, entry, *lsn, found))
 	{
@@ -99,7 +99,8 @@ link_timeline(const HaWaldump *dump, const HaHistory *history, uint32_t entry, H
 		char path[PATH_MAX];
 
 		ha_waldump_name(history->entry[entry].tli, *lsn, dump->segment_bytes, name);
-		ok = ha_files_path(path, wal, name) && symlink(target, path) == 0;
+		ok = (ha_files_path(path, wal.text, name) && symlink(target, path) == 0) ||
+			ha_file_fault(fault, HA_FILE_LINK, path);
 		*lsn += dump->segment_bytes - *lsn % dump->segment_bytes;
 	}
 	return ok;
@@ -123,8 +124,8 @@ ha_waldump_follow(const HaWaldump *dump, const HaHistory *history, HaLsn from, H
 
 		if (end <= from)
 			continue;
-		if (!link_timeline(dump, history, i, &reached, links))
-			ok = ha_fault(fault, NULL, "could not create links to WAL files in \"%s\": %s", links, strerror(errno));
+		if (!link_timeline(dump, history, i, &reached, links, fault))
+			ok = ha_fault_prefix(fault, "could not create links to WAL files in \"%s\": ", links);
 		else if (reached < end && reached < needed)
 			ok = ha_fault_lasting(fault, NULL, "could not check whether a rewind is safe: the WAL at %s is missing",
 								  ha_path(HA_LSN_FORMAT, HA_LSN_ARGS(reached)).text);
@@ -132,6 +133,6 @@ ha_waldump_follow(const HaWaldump *dump, const HaHistory *history, HaLsn from, H
 			ok = ha_waldump_read(&linked, history->entry[i].tli, from, option, fault);
 		from = end;
 	}
-	ha_files_warn_unless(ha_files_remove_tree(links));
+	(void) ha_files_remove_tree(links, HA_FILE_WARN);
 	return ok;
 }

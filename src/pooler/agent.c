@@ -287,7 +287,7 @@ ha_agent_run(int socket, const char *state_directory, const char *key_file, cons
 	ha_written_load(state_directory, &agent.list, &agent.steering);
 
 	/* With a full disk the agent works all the same, but ends with its server. */
-	ha_files_warn_unless(ha_files_write(file.text, mark.text, strlen(mark.text), 0600));
+	(void) ha_files_write(file.text, mark.text, strlen(mark.text), 0600, HA_FILE_WARN);
 	for (int wait_ms = 0;;)
 	{
 		HaKey key;

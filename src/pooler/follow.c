@@ -65,7 +65,7 @@ write_file(const char *path, const char *text)
 	struct stat about;
 
 	return (stat(path, &about) == 0 && about.st_uid == geteuid() && about.st_gid == getegid() && about.st_nlink == 1 &&
-			ha_files_edit(path, text, strlen(text))) ||
+			ha_files_edit(path, text, strlen(text), HA_FAULT_IGNORED)) ||
 		overwrite(path, text);
 }
 
@@ -79,8 +79,10 @@ read_and_rewrite(const char *path, HaIniRewrite *rewrite, bool *changed, HaFault
 	bool usable = after != NULL && strlen(before) == size && rewrite->followers > 0;
 
 	if (after == NULL)
-		ha_fault(fault, "let the server's user read and write that file", "could not open file \"%s\": %s", path,
-				 strerror(errno));
+	{
+		ha_file_fault(fault, HA_FILE_OPEN, path);
+		ha_fault_hint(fault, "let the server's user read and write that file");
+	}
 	else if (strlen(before) != size)
 		ha_fault(fault, "save it as UTF-8", "file \"%s\" contains a zero byte", path);
 	else if (!usable)
@@ -111,9 +113,7 @@ ha_follow_rewrite(const HaPooler *pooler, HaIniRewrite *rewrite, bool *changed, 
 	const char *path = pooler->value[HA_POOLER_FILE];
 	int lock = lock_directory(path);
 	char *text = read_and_rewrite(path, rewrite, changed, fault);
-	bool done = text != NULL &&
-		(!*changed || write_file(path, text) ||
-		 ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno)));
+	bool done = text != NULL && (!*changed || write_file(path, text) || ha_file_fault(fault, HA_FILE_WRITE, path));
 
 	free(text);
 	if (lock >= 0)

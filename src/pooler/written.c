@@ -61,7 +61,8 @@ ha_written_save(const char *state_directory, const HaPoolerList *list, const HaS
 		changed |= now[i].port != saved[i].port || strncmp(now[i].host, saved[i].host, sizeof(now[i].host)) != 0 ||
 			strncmp(now[i].file, saved[i].file, sizeof(now[i].file)) != 0;
 	}
-	if (changed && ha_files_write(ha_path(WRITTEN_FILE, state_directory).text, now, sizeof(now), 0600))
+	if (changed &&
+		ha_files_write(ha_path(WRITTEN_FILE, state_directory).text, now, sizeof(now), 0600, HA_FAULT_IGNORED))
 		memcpy(saved, now, sizeof(saved));
 }
 

@@ -24,12 +24,6 @@ static const char *const own[] = {"base",			"pg_commit_ts",	   "pg_dynshmem",	 "
 								  "pg_twophase",	"pg_xact",		   "backup_label",	 "tablespace_map",
 								  "standby.signal", "recovery.signal", "promote.signal", NULL};
 
-static bool
-failed(const char *from, const char *to, HaFault *fault)
-{
-	return ha_fault(fault, NULL, "could not move \"%s\" to \"%s\": %s", from, to, strerror(errno));
-}
-
 /* Moves what is there; a file of the same name gives way. */
 static bool
 move(const char *from, const char *to, const char *name, HaFault *fault)
@@ -38,10 +32,10 @@ move(const char *from, const char *to, const char *name, HaFault *fault)
 	char target[PATH_MAX];
 
 	if (!ha_files_path(source, from, name) || !ha_files_path(target, to, name))
-		return failed(from, to, fault);
+		return ha_file_fault_rename(fault, from, to);
 	if (!ha_files_exists(source))
 		return true;
-	return rename(source, target) == 0 || failed(source, target, fault);
+	return ha_files_rename(source, target, fault);
 }
 
 /*
@@ -56,11 +50,11 @@ wal_out(const char *data, const char *work, HaFault *fault)
 	char real[PATH_MAX];
 
 	if (!ha_files_path(source, data, WAL) || !ha_files_path(target, work, WAL))
-		return failed(data, work, fault);
+		return ha_file_fault_rename(fault, data, work);
 	if (!ha_files_is_apart(source))
 		return move(data, work, WAL, fault);
 	return (realpath(source, real) != NULL && (symlink(real, target) == 0 || errno == EEXIST)) ||
-		failed(source, target, fault);
+		ha_file_fault(fault, HA_FILE_LINK, target);
 }
 
 static bool
@@ -70,9 +64,9 @@ wal_in(const char *work, const char *data, HaFault *fault)
 	char target[PATH_MAX];
 
 	if (!ha_files_path(source, work, WAL) || !ha_files_path(target, data, WAL))
-		return failed(work, data, fault);
+		return ha_file_fault_rename(fault, work, data);
 	if (ha_files_is_apart(source) && ha_files_is_apart(target))
-		return unlink(source) == 0 || failed(source, target, fault);
+		return unlink(source) == 0 || ha_file_fault(fault, HA_FILE_REMOVE, source);
 	return move(work, data, WAL, fault);
 }
 
@@ -102,14 +96,12 @@ exchange(const char *a, const char *b)
 }
 
 /* A directory with nothing but a copy of the control file. */
-static bool
-make_stand_in(const char *global, const char *stand_in)
+[[nodiscard]] static bool
+make_stand_in(const char *global, const char *stand_in, HaFault *fault)
 {
-	char from[PATH_MAX];
-	char to[PATH_MAX];
-
-	return ha_files_remove_tree(stand_in) && mkdir(stand_in, 0700) == 0 && ha_files_path(from, global, "pg_control") &&
-		ha_files_path(to, stand_in, "pg_control") && ha_files_copy(from, to) && ha_files_sync_directory(stand_in);
+	return ha_files_remove_tree(stand_in, fault) && ha_files_make_directory(stand_in, 0700, fault) &&
+		ha_files_copy(ha_path("%s/pg_control", global).text, ha_path("%s/pg_control", stand_in).text, fault) &&
+		ha_files_sync_directory(stand_in, fault);
 }
 
 static bool
@@ -121,23 +113,22 @@ global_out(const char *data, const char *work, HaFault *fault)
 
 	if (!ha_files_path(global, data, "global") || !ha_files_path(moving, work, "global.moving") ||
 		!ha_files_path(moved, work, "global"))
-		return failed(data, work, fault);
+		return ha_file_fault_rename(fault, data, work);
 	if (is_real(moved))
 		return true;
-	if (!is_real(moving) && (!make_stand_in(global, moving) || !exchange(global, moving)))
-		return failed(global, moving, fault);
-	return rename(moving, moved) == 0 || failed(moving, moved, fault);
+	if (!is_real(moving) && !make_stand_in(global, moving, fault))
+		return false;
+	if (!is_real(moving) && !exchange(global, moving))
+		return ha_file_fault_rename(fault, global, moving);
+	return ha_files_rename(moving, moved, fault);
 }
 
 static bool
 supply(const char *whole, const char *data, const char *name, HaFault *fault)
 {
-	char from[PATH_MAX];
-	char to[PATH_MAX];
+	HaPath to = ha_path("%s/%s", data, name);
 
-	return (ha_files_path(from, whole, name) && ha_files_path(to, data, name) &&
-			(ha_files_exists(to) || ha_files_copy(from, to))) ||
-		ha_fault(fault, NULL, "could not copy \"%s\" to \"%s\": %s", name, data, strerror(errno));
+	return ha_files_exists(to.text) || ha_files_copy(ha_path("%s/%s", whole, name).text, to.text, fault);
 }
 
 /* What an earlier exchange has left in `work` would be in the way of its namesake. */
@@ -148,9 +139,8 @@ make_way(const char *data, const char *work, const char *name, HaFault *fault)
 	char target[PATH_MAX];
 
 	if (!ha_files_path(source, data, name) || !ha_files_path(target, work, name))
-		return failed(data, work, fault);
-	return !ha_files_exists(source) || ha_files_is_apart(source) || ha_files_remove_tree(target) ||
-		failed(source, target, fault);
+		return ha_file_fault_rename(fault, data, work);
+	return !ha_files_exists(source) || ha_files_is_apart(source) || ha_files_remove_tree(target, fault);
 }
 
 bool
@@ -162,7 +152,7 @@ ha_aside_give_up(const char *whole, const char *data, const char *work, HaFault 
 
 	if (!ha_files_path(global, data, "global") || !ha_files_path(moving, work, "global.moving") ||
 		!ha_files_path(moved, work, "global"))
-		return failed(data, work, fault);
+		return ha_file_fault_rename(fault, data, work);
 	for (int i = -1; i < 0 || own[i] != NULL; i++)
 	{
 		if (!make_way(data, work, i < 0 ? WAL : own[i], fault))
@@ -171,8 +161,8 @@ ha_aside_give_up(const char *whole, const char *data, const char *work, HaFault 
 	if (!is_real(global) && (is_real(moved) || is_real(moving)))
 		return true;
 	(void) mkdir(global, 0700);
-	if (!ha_files_remove_tree(moved) || !ha_files_remove_tree(moving))
-		return failed(global, moved, fault);
+	if (!ha_files_remove_tree(moved, fault) || !ha_files_remove_tree(moving, fault))
+		return false;
 	return supply(whole, data, "global/pg_control", fault) && supply(whole, data, "global/pg_filenode.map", fault);
 }
 
@@ -210,11 +200,10 @@ ha_aside_out(const char *data, const char *work, HaFault *fault)
 	char from[PATH_MAX];
 	char to[PATH_MAX];
 
-	if (!ha_files_make_directory(work, 0700) || !ha_files_path(from, data, "PG_VERSION") ||
-		!ha_files_path(to, work, "PG_VERSION"))
-		return failed(data, work, fault);
-	if (!ha_files_exists(to) && !ha_files_copy(from, to))
-		return failed(from, to, fault);
+	if (!ha_files_path(from, data, "PG_VERSION") || !ha_files_path(to, work, "PG_VERSION"))
+		return ha_file_fault_rename(fault, data, work);
+	if (!ha_files_make_directory(work, 0700, fault) || (!ha_files_exists(to) && !ha_files_copy(from, to, fault)))
+		return false;
 	/* From here on no server starts on what is left. */
 	if (!global_out(data, work, fault))
 		return false;
@@ -225,7 +214,7 @@ ha_aside_out(const char *data, const char *work, HaFault *fault)
 	}
 	if (!wal_out(data, work, fault))
 		return false;
-	return (ha_files_sync_directory(work) && ha_files_sync_directory(data)) || failed(data, work, fault);
+	return ha_files_sync_directory(work, fault) && ha_files_sync_directory(data, fault);
 }
 
 bool
@@ -245,9 +234,11 @@ ha_aside_in(const char *work, const char *data, HaFault *fault)
 			return false;
 	}
 	if (!ha_files_path(real, work, "global") || !ha_files_path(stand_in, data, "global"))
-		return failed(work, data, fault);
+		return ha_file_fault_rename(fault, work, data);
 	/* Last: with the real control file the directory is whole. */
-	if (is_real(real) && (!ha_files_sync_directory(data) || !exchange(real, stand_in)))
-		return failed(real, stand_in, fault);
-	return (ha_files_sync_directory(data) && ha_files_sync_directory(work)) || failed(work, data, fault);
+	if (is_real(real) &&
+		!(ha_files_sync_directory(data, fault) &&
+		  (exchange(real, stand_in) || ha_file_fault_rename(fault, real, stand_in))))
+		return false;
+	return ha_files_sync_directory(data, fault) && ha_files_sync_directory(work, fault);
 }

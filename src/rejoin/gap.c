@@ -14,6 +14,7 @@
 #include "pgtools/waldump.h"
 #include "member/watermark.h"
 #include "common/files.h"
+#include "common/path.h"
 #include "pgtools/login.h"
 #include "pgtools/pgconn.h"
 
@@ -49,7 +50,7 @@ find_end(const HaLocal *local, const HaControl *control)
 bool
 ha_gap_restore_command(const HaLocal *local, char command[HA_PGDATA_VALUE_SIZE])
 {
-	ha_files_warn_unless(ha_files_write_line(local->state, HA_LOCAL_SERVER_CONF, ""));
+	(void) ha_files_write_line(local->state, HA_LOCAL_SERVER_CONF, "", HA_FILE_WARN);
 	return ha_pgdata_setting(local->programs, local->config, "restore_command", command, HA_FAULT_IGNORED);
 }
 
@@ -171,7 +172,7 @@ ha_gap_check_foreign(const HaLocal *local, const HaControl *control, const HaSta
 	entry = ha_history_at(history, last - last % control->segment_bytes + control->segment_bytes);
 	ha_waldump_name(entry != NULL ? entry->tli : control->tli, last, control->segment_bytes, name + strlen(name));
 	if (!read_header(local->data, name, control->segment_bytes, last, own))
-		return ha_fault(fault, NULL, "could not read file \"%s/%s\": %s", local->data, name, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_READ, ha_path("%s/%s", local->data, name).text);
 	if (!ha_pgconn_value(target_of(ha_config_member(&leader->config, leader->id), key),
 						 HA_SQL("SELECT encode(pg_read_binary_file($1, $2, $3, true), 'hex')", name,
 								ha_pgconn_number((int64_t) (last % control->segment_bytes)).text,

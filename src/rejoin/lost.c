@@ -42,25 +42,21 @@ wanted(const HaLost *lost, const char *name)
 }
 
 /* Calls `each` for each wanted file of the directory (all files when `lost` is NULL). */
-static bool
-for_each(const HaLost *lost, const char *directory, bool (*each)(void *self, const char *name), void *self)
+[[nodiscard]] static bool
+for_each(const HaLost *lost, const char *directory, bool (*each)(void *self, const char *name, HaFault *fault),
+		 void *self, HaFault *fault)
 {
 	DIR *dir = opendir(directory);
 	struct dirent *entry;
-	bool ok = dir != NULL;
+	bool ok = dir != NULL || ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, directory);
 
 	while (ok && (entry = readdir(dir)) != NULL)
 	{
 		if (entry->d_name[0] != '.' && (lost == NULL || wanted(lost, entry->d_name)))
-			ok = each(self, entry->d_name);
+			ok = each(self, entry->d_name, fault);
 	}
 	if (dir != NULL)
-	{
-		int error = errno;
-
 		closedir(dir);
-		errno = error;
-	}
 	return ok;
 }
 
@@ -72,7 +68,7 @@ typedef struct Copying
 } Copying;
 
 static bool
-count_one(void *self, const char *name)
+count_one(void *self, const char *name, HaFault *)
 {
 	Copying *copying = self;
 	char path[PATH_MAX];
@@ -83,17 +79,15 @@ count_one(void *self, const char *name)
 	return true;
 }
 
-static bool
-copy_one(void *self, const char *name)
+[[nodiscard]] static bool
+copy_one(void *self, const char *name, HaFault *fault)
 {
 	Copying *copying = self;
-	char from[PATH_MAX];
-	char to[PATH_MAX];
 
 	if (strcmp(name, HA_LOST_ROWS_FILE) == 0)
 		return true;
-	return ha_files_path(from, copying->from, name) && ha_files_path(to, copying->to, name) &&
-		(unlink(to) == 0 || errno == ENOENT) && ha_files_copy(from, to);
+	return ha_files_remove(copying->to, name, fault) &&
+		ha_files_copy(ha_path("%s/%s", copying->from, name).text, ha_path("%s/%s", copying->to, name).text, fault);
 }
 
 bool
@@ -110,44 +104,45 @@ ha_lost_keep(HaLost *lost, const char *data, HaFault *fault)
 	if (!ha_files_path(from, data, "pg_wal") || !ha_files_path(folder, lost->state, FOLDER) ||
 		!ha_files_path(to, folder, name))
 		return ha_fault(fault, NULL, "the path of the state directory is too long");
-	for_each(lost, from, count_one, &copying);
+	(void) for_each(lost, from, count_one, &copying, HA_FAULT_IGNORED);
 	if ((copying.bytes > KEEP_BYTES_MAX && !lost->needed) || copying.bytes + SPARE_BYTES > ha_files_space(lost->state))
 		return !lost->needed ||
 			ha_fault(fault, NULL,
 					 "not enough disk space to save the discarded commits: %llu MB must be free; a manual rejoin "
 					 "or clone would lose these commits",
 					 (unsigned long long) ((copying.bytes + SPARE_BYTES) >> 20));
-	if (!ha_files_remove_tree(to) || !ha_files_make_directory(to, 0700) || !for_each(lost, from, copy_one, &copying) ||
-		(lost->commits == 0 && !ha_files_write_line(to, NO_COMMITS, "")) || !ha_files_sync_directory(to) ||
-		!ha_files_sync_directory(folder))
-		return ha_fault(fault, NULL, "could not save the diverged WAL in \"%s\": %s", to, strerror(errno));
+	if (!ha_files_remove_tree(to, fault) || !ha_files_make_directory(to, 0700, fault) ||
+		!for_each(lost, from, copy_one, &copying, fault) ||
+		(lost->commits == 0 && !ha_files_write_line(to, NO_COMMITS, "", fault)) ||
+		!ha_files_sync_directory(to, fault) || !ha_files_sync_directory(folder, fault))
+		return ha_fault_prefix(fault, "could not save the diverged WAL in \"%s\": ", to);
 	memcpy(lost->name, name, sizeof(name));
 	return true;
 }
 
-static bool
-copy_missing(void *self, const char *name)
+[[nodiscard]] static bool
+copy_missing(void *self, const char *name, HaFault *fault)
 {
 	char to[PATH_MAX];
 
 	return (ha_files_path(to, ((Copying *) self)->to, name) && ha_files_exists(to)) || is_history(name) ||
-		copy_one(self, name);
+		copy_one(self, name, fault);
 }
 
 /* All files, or those that are `missing` of these. */
 static bool
 put_back(const char *state, const char *name, const char *directory, const HaLost *missing, HaFault *fault)
 {
-	char folder[PATH_MAX];
-	char from[PATH_MAX];
-	char to[PATH_MAX];
-	Copying copying = {from, to, 0};
+	HaPath from = ha_path("%s/" FOLDER "/%s", state, name);
+	HaPath to = ha_path("%s/pg_wal", directory);
+	Copying copying = {from.text, to.text, 0};
 
-	if (ha_files_path(folder, state, FOLDER) && ha_files_path(from, folder, name) &&
-		ha_files_path(to, directory, "pg_wal") &&
-		for_each(missing, from, missing != NULL ? copy_missing : copy_one, &copying) && ha_files_sync_directory(to))
+	if (to.text[0] == '\0')
+		return ha_fault(fault, NULL, "path \"%s\" is too long", directory);
+	if (for_each(missing, from.text, missing != NULL ? copy_missing : copy_one, &copying, fault) &&
+		ha_files_sync_directory(to.text, fault))
 		return true;
-	return ha_fault(fault, NULL, "could not restore the WAL saved in \"%s\": %s", from, strerror(errno));
+	return ha_fault_prefix(fault, "could not restore the WAL saved in \"%s\": ", from.text);
 }
 
 bool
@@ -311,7 +306,7 @@ typedef struct Pruning
 } Pruning;
 
 static bool
-count_newer(void *self, const char *name)
+count_newer(void *self, const char *name, HaFault *)
 {
 	Pruning *pruning = self;
 	struct stat about;
@@ -323,7 +318,7 @@ count_newer(void *self, const char *name)
 }
 
 static bool
-remove_common(void *self, const char *name)
+remove_common(void *self, const char *name, HaFault *)
 {
 	const Pruning *pruning = self;
 	HaTli tli;
@@ -336,7 +331,7 @@ remove_common(void *self, const char *name)
 }
 
 static bool
-prune_folder(void *self, const char *name)
+prune_folder(void *self, const char *name, HaFault *)
 {
 	Pruning pruning = *(Pruning *) self;
 	HaPath path = ha_path("%s/%s", pruning.folder, name);
@@ -348,12 +343,12 @@ prune_folder(void *self, const char *name)
 	pruning.name = name;
 	pruning.changed = about.st_mtime;
 	pruning.fork = strtoull(dash + 1, NULL, 16);
-	(void) for_each(NULL, pruning.folder, count_newer, &pruning);
+	(void) for_each(NULL, pruning.folder, count_newer, &pruning, HA_FAULT_IGNORED);
 	if (pruning.newer_count < WHOLE_MAX)
 		return true;
 	if (ha_files_exists(ha_path("%s/" NO_COMMITS, path.text).text))
-		ha_files_warn_unless(ha_files_remove_tree(path.text));
-	else if (pruning.segment_bytes != 0 && for_each(NULL, path.text, remove_common, &pruning))
+		(void) ha_files_remove_tree(path.text, HA_FILE_WARN);
+	else if (pruning.segment_bytes != 0 && for_each(NULL, path.text, remove_common, &pruning, HA_FAULT_IGNORED))
 		(void) utimensat(AT_FDCWD, path.text, (struct timespec[]){about.st_atim, about.st_mtim}, 0); /* its age */
 	return true;
 }
@@ -364,17 +359,18 @@ ha_lost_prune(const char *state, const char *name, uint32_t segment_bytes)
 	HaPath folder = ha_path("%s/" FOLDER, state);
 
 	(void) for_each(NULL, folder.text, prune_folder,
-					&(Pruning){.folder = folder.text, .keep = name, .segment_bytes = segment_bytes});
+					&(Pruning){.folder = folder.text, .keep = name, .segment_bytes = segment_bytes}, HA_FAULT_IGNORED);
 }
 
 static bool
-count_folder(void *self, const char *name)
+count_folder(void *self, const char *name, HaFault *)
 {
 	Copying *all = self;
 	HaPath path = ha_path("%s/%s", all->from, name);
 	Copying one = {.from = path.text};
 
-	if (!ha_files_exists(ha_path("%s/" NO_COMMITS, path.text).text) && for_each(NULL, path.text, count_one, &one))
+	if (!ha_files_exists(ha_path("%s/" NO_COMMITS, path.text).text) &&
+		for_each(NULL, path.text, count_one, &one, HA_FAULT_IGNORED))
 		all->bytes += one.bytes;
 	return true;
 }
@@ -385,5 +381,5 @@ ha_lost_bytes(const char *state, HaPath *folder)
 	Copying all = {.from = folder->text};
 
 	*folder = ha_path("%s/" FOLDER, state);
-	return for_each(NULL, folder->text, count_folder, &all) ? all.bytes : 0;
+	return for_each(NULL, folder->text, count_folder, &all, HA_FAULT_IGNORED) ? all.bytes : 0;
 }

@@ -61,6 +61,7 @@ find_beginning(Saving *saving)
 static bool
 write_changes(Saving *saving, HaFault *fault)
 {
+	HaPath path = ha_path("%s/changes", saving->export.work.text);
 	HaLsn from;
 	FILE *file;
 
@@ -69,12 +70,12 @@ write_changes(Saving *saving, HaFault *fault)
 	if (!saving->changes.is_whole)
 		saving->export.warnings =
 			"the WAL of a long transaction may begin before the oldest file, so rows may be missing";
-	file = fopen(ha_path("%s/changes", saving->export.work.text).text, "we");
+	file = fopen(path.text, "we");
 	ha_changes_begin(&saving->changes, file, false);
 	if (file != NULL)
 		ha_lost_read(saving->lost, saving->export.data, from, visit, saving);
 	if (file == NULL || ferror(file) + (fclose(file) != 0) > 0)
-		return ha_fault(fault, NULL, "could not write to \"%s\": %s", saving->export.work.text, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_WRITE, path.text);
 	return is_in_time(saving, fault) && ha_changes_check(&saving->changes, fault);
 }
 
@@ -82,12 +83,21 @@ static bool
 write_script(HaExport *export, const char *folder, const char *path, HaFault *fault)
 {
 	HaPath draft = ha_path("%s/" HA_LOST_ROWS_FILE, export->work.text);
-	FILE *out = fdopen(open(draft.text, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600), "w");
-	bool ok = out != NULL && ha_export_print(export, out, (HaTeller){0}, HA_FAULT_IGNORED) && fsync(fileno(out)) == 0;
+	int fd = open(draft.text, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	FILE *out;
+	bool ok;
 
+	if (fd < 0)
+		return ha_file_fault(fault, HA_FILE_WRITE, draft.text);
+	out = fdopen(fd, "w");
+	if (out == NULL)
+		close(fd);
+	ok = out != NULL && ha_export_print(export, out, (HaTeller){0}, HA_FAULT_IGNORED) && fsync(fileno(out)) == 0;
 	ok = (out == NULL || fclose(out) == 0) && ok;
-	if (!ok || rename(draft.text, path) != 0 || !ha_files_sync_directory(folder))
-		return ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
+	if (!ok)
+		return ha_file_fault(fault, HA_FILE_WRITE, draft.text);
+	if (!ha_files_rename(draft.text, path, fault) || !ha_files_sync_directory(folder, fault))
+		return false;
 	return export->failure.text[0] == '\0' || ha_fault(fault, NULL, "%s", export->failure.text);
 }
 
@@ -107,7 +117,7 @@ save(Saving *saving, const char *folder, const char *path, HaFault *fault)
 		has_run = write_changes(saving, fault);
 		ok = has_run && ha_export_run(export, fault) && write_script(export, folder, path, fault);
 	}
-	ha_files_warn_unless(ha_files_empty(export->work.text));
+	(void) ha_files_empty(export->work.text, HA_FILE_WARN);
 	if (!has_run ||
 		(ha_pgdata_control(export->programs, export->data, &control, HA_FAULT_IGNORED) &&
 		 control.state != HA_CONTROL_FOLLOWING && control.state != HA_CONTROL_OTHER))

@@ -9,6 +9,7 @@
 
 #include "rejoin/marker.h"
 #include "common/files.h"
+#include "common/path.h"
 
 #define FILE_BYTES_MAX 512
 
@@ -87,22 +88,18 @@ ha_marker_read(const char *state, HaMarker *marker, bool *there, HaFault *fault)
 bool
 ha_marker_write(const char *state, const HaMarker *marker, HaFault *fault)
 {
-	char path[PATH_MAX];
+	HaPath path = ha_path("%s/" HA_MARKER_FILE, state);
 	char text[FILE_BYTES_MAX];
 
 	ha_marker_text(marker, text, sizeof(text));
-	if (ha_files_path(path, state, HA_MARKER_FILE) && ha_files_write(path, text, strlen(text), 0600))
-		return true;
-	return ha_fault(fault, NULL, "could not write rejoin progress file \"%s\": %s", path, strerror(errno));
+	return ha_files_write(path.text, text, strlen(text), 0600, fault) ||
+		ha_fault_prefix(fault, "could not write rejoin progress file: ");
 }
 
 bool
 ha_marker_remove(const char *state, HaFault *fault)
 {
-	char path[PATH_MAX];
-
-	if (ha_files_path(path, state, HA_MARKER_FILE) && (unlink(path) == 0 || errno == ENOENT) &&
-		ha_files_sync_directory(state))
+	if (ha_files_remove(state, HA_MARKER_FILE, fault) && ha_files_sync_directory(state, fault))
 		return true;
-	return ha_fault(fault, NULL, "could not remove rejoin progress file \"%s\": %s", path, strerror(errno));
+	return ha_fault_prefix(fault, "could not remove rejoin progress file: ");
 }

@@ -20,6 +20,7 @@
 #include "rejoin/clone/places.h"
 #include "rejoin/rejoin_parts.h"
 #include "common/files.h"
+#include "common/path.h"
 #include "status/pure/cluster_event.h"
 #include "status/pure/members.h"
 #include "peer/resolver.h"
@@ -166,7 +167,7 @@ stay(HaRejoin *r)
 	for (unsigned failures = 1; result == HA_REJOIN_FAILED && r->deputy != 0 && !ha_process_interrupted(); failures++)
 	{
 		ha_rejoin_tell(r, "%s%s%s", r->fault->text, r->fault->hint[0] != '\0' ? "; " : "", r->fault->hint);
-		ha_files_warn_unless(ha_files_write_line(r->local->state, HA_LOCAL_REJOIN_FAILED, r->fault->text));
+		(void) ha_files_write_line(r->local->state, HA_LOCAL_REJOIN_FAILED, r->fault->text, HA_FILE_WARN);
 		if (!ha_rejoin_pause(r, failures) || !ha_marker_read(r->local->state, &r->marker, &r->marked, r->fault) ||
 			!r->marked)
 			break;
@@ -176,6 +177,9 @@ stay(HaRejoin *r)
 	return result;
 }
 
+/* An event has room for this much of a reason, beside its own words. */
+#define REASON_LENGTH_MAX 160
+
 /* It asks again once it runs; the server waits by the number, and tells the sentence as an event. */
 static void
 remember_failure(const HaLocal *local, const char *why)
@@ -183,17 +187,19 @@ remember_failure(const HaLocal *local, const char *why)
 	unsigned failures = ha_rejoin_failures(local->state) + 1;
 	HaEventRecord event;
 	char text[HA_EVENT_TEXT_SIZE + 16];
+	HaPath reason = ha_path("%s", why);
 	char number[16];
 
 	snprintf(number, sizeof(number), "%u", failures);
-	snprintf(text, sizeof(text), "%.160s", why);
+	ha_file_fault_shorten(reason.text, REASON_LENGTH_MAX);
+	snprintf(text, sizeof(text), "%.*s", REASON_LENGTH_MAX, reason.text);
 	event = HA_EVENT(HA_EV_CANT_REJOIN, text, HA_ARG_INT(ha_rejoin_pause_us(failures) / (1000 * HA_US_PER_MS)));
 	snprintf(text, sizeof(text), "%u %s", failures, event.text);
-	if (ha_files_write_line(local->state, HA_LOCAL_REJOIN_FAILED, text))
+	if (ha_files_write_line(local->state, HA_LOCAL_REJOIN_FAILED, text, HA_FAULT_IGNORED))
 		unsetenv(HA_REJOIN_FAILURES_VARIABLE);
 	else
 		setenv(HA_REJOIN_FAILURES_VARIABLE, number, 1);
-	ha_files_warn_unless(ha_files_write_line(local->state, HA_LOCAL_REJOINED, event.text));
+	(void) ha_files_write_line(local->state, HA_LOCAL_REJOINED, event.text, HA_FILE_WARN);
 }
 
 HaRejoinResult
@@ -220,8 +226,8 @@ ha_rejoin_run(const HaLocal *local, const HaRejoinOrder *order, HaTeller teller,
 	else
 	{
 		if (order->anew)
-			ha_files_warn_unless(
-				ha_files_remove(local->state, HA_LOCAL_NEEDS_CLONE)); /* written again when it is still so */
+			(void) ha_files_remove(local->state, HA_LOCAL_NEEDS_CLONE,
+								   HA_FILE_WARN); /* written again when it is still so */
 		result = r.marked											   ? go_on(&r) :
 			ha_rejoin_clear(&r) && order->lineage != HA_LINEAGE_STREAM ? begin(&r) :
 																		 HA_REJOIN_START;
@@ -236,7 +242,7 @@ ha_rejoin_run(const HaLocal *local, const HaRejoinOrder *order, HaTeller teller,
 		remember_failure(local, fault->text);
 	else if (result == HA_REJOIN_START)
 	{
-		ha_files_warn_unless(ha_files_remove(local->state, HA_LOCAL_REJOIN_FAILED));
+		(void) ha_files_remove(local->state, HA_LOCAL_REJOIN_FAILED, HA_FILE_WARN);
 		unsetenv(HA_REJOIN_FAILURES_VARIABLE);
 	}
 	return result;

@@ -49,14 +49,12 @@ ha_rejoin_compare(const HaHistory *own, const HaControl *control, const HaHistor
 static bool
 put_back(HaRejoin *r)
 {
-	char from[PATH_MAX];
-	char to[PATH_MAX];
+	HaPath from = ha_path("%s/global/pg_control", r->local->data);
+	HaPath to = ha_path("%s/global/pg_control", r->work);
 
-	if (!ha_files_path(from, r->local->data, "global/pg_control") || !ha_files_path(to, r->work, "global/pg_control") ||
-		!ha_files_remove(r->work, "global/pg_control") || !ha_files_copy(from, to) ||
-		!ha_files_remove(r->work, "backup_label"))
-		return ha_fault(r->fault, NULL, "could not restore \"%s\" to its state before the rewind: %s", to,
-						strerror(errno));
+	if (!ha_files_remove(r->work, "global/pg_control", r->fault) || !ha_files_copy(from.text, to.text, r->fault) ||
+		!ha_files_remove(r->work, "backup_label", r->fault))
+		return ha_fault_prefix(r->fault, "could not restore \"%s\" to its state before the rewind: ", to.text);
 	/* What that try has cut off a file is not this member's any more, whatever the next one puts there. */
 	return ha_lost_restore(r->local->state, r->marker.lost, r->work, r->fault) &&
 		ha_lengths_restore(r->local->state, r->work, r->fault) && ha_lengths_keep(r->local->state, r->work, r->fault);
@@ -208,7 +206,7 @@ fetch_rest(HaRejoin *r, const HaRewind *rewind, HaLsn from)
 			return false;
 		ha_rejoin_tell(r, "%s", r->fault->text);
 		if (failures > 1)
-			ha_files_warn_unless(ha_files_write_line(r->local->state, HA_LOCAL_REJOIN_FAILED, r->fault->text));
+			(void) ha_files_write_line(r->local->state, HA_LOCAL_REJOIN_FAILED, r->fault->text, HA_FILE_WARN);
 		if (!source_stays(r) || !ha_rejoin_pause(r, failures))
 			return false;
 	}
@@ -319,8 +317,8 @@ rewind_until_done(HaRejoin *r)
 		if (r->fault->lasting || (r->order->allow_clone && failures >= TRIES_MAX))
 			return ha_rejoin_clone_or_hold(r);
 		if (failures > 1)
-			ha_files_warn_unless(ha_files_write_line(r->local->state, HA_LOCAL_REJOIN_FAILED,
-													 r->fault->text)); /* for the deputy and doctor */
+			(void) ha_files_write_line(r->local->state, HA_LOCAL_REJOIN_FAILED, r->fault->text,
+									   HA_FILE_WARN); /* for the deputy and doctor */
 		if ((ha_rejoin_leader_stays(r) && !ha_rejoin_pause(r, failures)) || !ha_rejoin_await_leader(r))
 			return HA_REJOIN_FAILED;
 	}
@@ -437,7 +435,7 @@ keep_diverged(HaRejoin *r, const HaDivergence *d)
 static HaRejoinResult
 decide_anew(HaRejoin *r)
 {
-	ha_files_warn_unless(ha_files_remove(r->local->state, HA_LOCAL_REJOINED));
+	(void) ha_files_remove(r->local->state, HA_LOCAL_REJOINED, HA_FILE_WARN);
 	r->again = !r->marked && !ha_process_interrupted();
 	ha_fault(r->fault, NULL,
 			 ha_process_interrupted() ? "interrupted" : "%s is unreachable, or is no longer the leader of term %llu",

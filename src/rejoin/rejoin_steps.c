@@ -64,9 +64,8 @@ ha_rejoin_mark(HaRejoin *r, HaMarkerMethod method, HaMarkerPhase phase)
 	}
 	/* The WAL may end earlier from now on. A deputy needs the watermark until the history is the leader's. */
 	if (phase != HA_MARKER_ALTERED && !ha_watermark_beyond(r->local->state, &r->store.hard.history) &&
-		!ha_watermark_remove(r->local->state))
-		return ha_fault(r->fault, NULL, "could not remove file \"watermark\" in the state directory: %s",
-						strerror(errno));
+		!ha_watermark_remove(r->local->state, r->fault))
+		return false;
 	if (!ha_marker_write(r->local->state, &r->marker, r->fault))
 		return false;
 	r->marked = true;
@@ -129,9 +128,9 @@ ha_rejoin_report_lost(HaRejoin *r, const HaLost *lost)
 			event = with_path;
 	}
 	ha_rejoin_tell(r, "%s", ha_event_message(&event, HA_LANGUAGE_EN).text);
-	ha_files_warn_unless(
-		ha_files_write_line(r->local->state, HA_LOCAL_REJOINED,
-							ha_path("%s%s%s", rows.text, rows.text[0] != '\0' ? "\n" : "", event.text).text));
+	(void) ha_files_write_line(r->local->state, HA_LOCAL_REJOINED,
+							   ha_path("%s%s%s", rows.text, rows.text[0] != '\0' ? "\n" : "", event.text).text,
+							   HA_FILE_WARN);
 	memcpy(r->marker.lost, lost->name, sizeof(lost->name));
 }
 
@@ -191,8 +190,8 @@ give_up_old_wal(HaRejoin *r, const HaLost *lost)
 {
 	if (r->marked && r->marker.phase != HA_MARKER_ALTERED)
 		return;
-	ha_files_warn_unless(
-		ha_files_remove(r->local->state, HA_LOCAL_REJOINED)); /* why it needed a clone is no news any more */
+	(void) ha_files_remove(r->local->state, HA_LOCAL_REJOINED,
+						   HA_FILE_WARN); /* why it needed a clone is no news any more */
 	if (lost->fork != 0)
 		ha_archived_keep_pending(r->local, lost->fork, lost->segment_bytes);
 	if (lost->commits != 0)
@@ -207,9 +206,7 @@ clear_copy(const HaRejoin *r, HaFault *fault)
 {
 	return ha_places_clear(r->local->data, fault) && ha_places_clear(r->work, fault) &&
 		ha_places_clear(r->clone, fault) &&
-		(ha_files_remove_tree(r->clone) ||
-		 ha_fault(fault, "remove the directory manually", "could not remove directory \"%s\": %s", r->clone,
-				  strerror(errno)));
+		(ha_files_remove_tree(r->clone, fault) || ha_fault_hint(fault, "remove the directory manually"));
 }
 
 /* The marker goes last: what is left would be in the way of the next rewind, and fill the disk until then. */
@@ -218,12 +215,8 @@ ha_rejoin_clear(HaRejoin *r)
 {
 	if (!clear_copy(r, r->fault))
 		return false;
-	if (!ha_files_remove_tree(r->common_wal))
-		return ha_fault(r->fault, "remove the directory manually", "could not remove directory \"%s\": %s",
-						r->common_wal, strerror(errno));
-	if (!ha_files_remove_tree(r->work))
-		return ha_fault(r->fault, "remove the directory manually", "could not remove directory \"%s\": %s", r->work,
-						strerror(errno));
+	if (!ha_files_remove_tree(r->common_wal, r->fault) || !ha_files_remove_tree(r->work, r->fault))
+		return ha_fault_hint(r->fault, "remove the directory manually");
 	r->marked = r->marked && !ha_marker_remove(r->local->state, r->fault);
 	return !r->marked;
 }
@@ -232,21 +225,18 @@ HaRejoinResult
 ha_rejoin_come_in(HaRejoin *r)
 {
 	const char *from = r->marker.method == HA_MARKER_REWIND ? r->work : r->clone;
-	char standby[PATH_MAX];
+	HaPath standby = ha_path("%s/" HA_PGDATA_SIGNAL_STANDBY, r->local->data);
 
 	if ((r->marker.method == HA_MARKER_CLONE && !ha_places_in(r->clone, r->fault)) ||
 		!ha_aside_in(from, r->local->data, r->fault))
 		return HA_REJOIN_FAILED;
-	if (!ha_files_path(standby, r->local->data, HA_PGDATA_SIGNAL_STANDBY) || !ha_files_write(standby, "", 0, 0600))
-	{
-		ha_fault(r->fault, NULL, "could not write file \"%s\": %s", standby, strerror(errno));
+	if (!ha_files_write(standby.text, "", 0, 0600, r->fault))
 		return HA_REJOIN_FAILED;
-	}
-	ha_files_warn_unless(ha_files_remove(r->local->state, HA_LOCAL_NEEDS_CLONE));
-	ha_files_warn_unless(ha_files_remove(r->local->state, HA_LOCAL_GIVEN_UP));
+	(void) ha_files_remove(r->local->state, HA_LOCAL_NEEDS_CLONE, HA_FILE_WARN);
+	(void) ha_files_remove(r->local->state, HA_LOCAL_GIVEN_UP, HA_FILE_WARN);
 	if (!ha_rejoin_mark(r, r->marker.method, HA_MARKER_DONE) || !ha_rejoin_clear(r))
 		return HA_REJOIN_FAILED;
-	ha_files_warn_unless(ha_files_remove(r->local->state, HA_LENGTHS_FILE));
+	(void) ha_files_remove(r->local->state, HA_LENGTHS_FILE, HA_FILE_WARN);
 	ha_lost_prune(r->local->state, r->marker.lost, r->control.segment_bytes);
 	ha_rejoin_tell(r, "the data directory is ready to start as a standby of member %u, term %llu",
 				   (unsigned) r->marker.leader, (unsigned long long) r->marker.term);
@@ -317,8 +307,8 @@ add_event(const HaRejoin *r, HaEventRecord event)
 {
 	char *earlier = ha_files_read(ha_path("%s/" HA_LOCAL_REJOINED, r->local->state).text, BUFSIZ, NULL);
 
-	ha_files_warn_unless(ha_files_write_line(r->local->state, HA_LOCAL_REJOINED,
-											 ha_path("%s%s", earlier != NULL ? earlier : "", event.text).text));
+	(void) ha_files_write_line(r->local->state, HA_LOCAL_REJOINED,
+							   ha_path("%s%s", earlier != NULL ? earlier : "", event.text).text, HA_FILE_WARN);
 	free(earlier);
 }
 
@@ -342,10 +332,10 @@ static void
 use_up_auto_clones(const HaRejoin *r, unsigned count)
 {
 	if (r->order->commanded)
-		ha_files_warn_unless(ha_files_remove(r->local->state, HA_LOCAL_AUTO_CLONES));
+		(void) ha_files_remove(r->local->state, HA_LOCAL_AUTO_CLONES, HA_FILE_WARN);
 	else
-		ha_files_warn_unless(ha_files_write_line(r->local->state, HA_LOCAL_AUTO_CLONES,
-												 HA_ARG_INT(count_auto_clones(r->local->state) + count)));
+		(void) ha_files_write_line(r->local->state, HA_LOCAL_AUTO_CLONES,
+								   HA_ARG_INT(count_auto_clones(r->local->state) + count), HA_FILE_WARN);
 }
 
 /* The fault says why it waits for somebody to clone it. */
@@ -355,11 +345,12 @@ hold(HaRejoin *r)
 	char why[sizeof(r->fault->text)];
 
 	memcpy(why, r->fault->text, sizeof(why));
-	ha_files_warn_unless(ha_files_write_line(r->local->state, HA_LOCAL_NEEDS_CLONE, why));
+	(void) ha_files_write_line(r->local->state, HA_LOCAL_NEEDS_CLONE, why, HA_FILE_WARN);
 	if (!r->marked)
-		ha_files_warn_unless(ha_files_write_line(
-			r->local->state, HA_LOCAL_REJOINED,
-			HA_EVENT(r->order->allow_clone ? HA_EV_AUTO_CLONE_ENDED : HA_EV_NEEDS_CLONE, why).text));
+		(void)
+			ha_files_write_line(r->local->state, HA_LOCAL_REJOINED,
+								HA_EVENT(r->order->allow_clone ? HA_EV_AUTO_CLONE_ENDED : HA_EV_NEEDS_CLONE, why).text,
+								HA_FILE_WARN);
 	ha_fault(r->fault, "stop the server and run pg_haops rejoin --clone", "this member needs a clone: %.900s", why);
 	return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_HOLD;
 }
@@ -376,7 +367,7 @@ end_failed_clone(HaRejoin *r)
 		use_up_auto_clones(r, 1);
 	if (r->order->commanded || ha_rejoin_has_auto_clones_left(r->local->state))
 		return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_START;
-	ha_files_warn_unless(ha_files_remove(r->local->state, HA_LOCAL_REJOIN_FAILED)); /* it promises another try */
+	(void) ha_files_remove(r->local->state, HA_LOCAL_REJOIN_FAILED, HA_FILE_WARN); /* it promises another try */
 	return hold(r);
 }
 
@@ -398,13 +389,10 @@ ha_rejoin_clone(HaRejoin *r)
 		use_up_auto_clones(r, AUTO_CLONES_MAX);
 		return hold(r);
 	}
-	ha_files_warn_unless(ha_files_remove(r->local->state, HA_LOCAL_NEEDS_CLONE));
+	(void) ha_files_remove(r->local->state, HA_LOCAL_NEEDS_CLONE, HA_FILE_WARN);
 	if (!r->leader.config.rule.sync && !r->order->changes_major && /* else R15 or R58 keeps old data from an election */
-		!ha_files_write_line(r->local->state, HA_LOCAL_GIVEN_UP, "a clone has begun"))
-	{
-		ha_fault(r->fault, NULL, "could not write to directory \"%s\": %s", r->local->state, strerror(errno));
+		!ha_files_write_line(r->local->state, HA_LOCAL_GIVEN_UP, "a clone has begun", r->fault))
 		return r->marked ? HA_REJOIN_FAILED : HA_REJOIN_START;
-	}
 	ha_rejoin_tell(r, "cloning from %s", ha_rejoin_leader(r)->name);
 	if (!clone_copy(r, &passed_over))
 		return end_failed_clone(r);

@@ -94,17 +94,22 @@ start(const HaExport *export, const HaControl *control, HaTask *server)
 				  &(HaProcessJob){.argv = argv, .environment = environment, .cell = export->cell}, -1);
 }
 
-static bool
-write_files(const HaExport *export)
+[[nodiscard]] static bool
+write_files(const HaExport *export, HaFault *fault)
 {
 	const char *work = export->work.text;
-	bool ok = ha_files_write_line(work, "conf", export->major >= 18 ? "max_active_replication_origins = 5000" : "") &&
-		ha_files_write_line(work, "hba", "local all all reject") && ha_files_write_line(work, "ident", "") &&
-		ha_files_write_line(export->data, HA_PGDATA_SIGNAL_STANDBY, "");
+	bool ok = ha_files_write_line(work, "conf", export->major >= 18 ? "max_active_replication_origins = 5000" : "",
+								  fault) &&
+		ha_files_write_line(work, "hba", "local all all reject", fault) &&
+		ha_files_write_line(work, "ident", "", fault) &&
+		ha_files_write_line(export->data, HA_PGDATA_SIGNAL_STANDBY, "", fault);
 
 	for (size_t i = 0; ok && i < export->changes->databases.count; i++)
-		ok = mknod(ha_path("%s/%u.wanted", work, (unsigned) export->changes->databases.id[i]).text, S_IFREG | 0600,
-				   0) == 0;
+	{
+		HaPath path = ha_path("%s/%u.wanted", work, (unsigned) export->changes->databases.id[i]);
+
+		ok = mknod(path.text, S_IFREG | 0600, 0) == 0 || ha_file_fault(fault, HA_FILE_WRITE, path.text);
+	}
 	return ok;
 }
 
@@ -136,8 +141,8 @@ run_server(const HaExport *export, HaFault *fault)
 	ha_pgdata_postmaster(export->data, &earlier);
 	if (!ha_pgdata_control(export->programs, export->data, &control, fault))
 		return false;
-	if (!write_files(export))
-		return ha_fault(fault, NULL, "could not write to \"%s\": %s", export->work.text, strerror(errno));
+	if (!write_files(export, fault))
+		return false;
 	start(export, &control, &server);
 	while (ha_task_runs(&server, TURN_US))
 	{
@@ -163,9 +168,9 @@ ha_export_run(const HaExport *export, HaFault *fault)
 	bool ok = run_server(export, fault);
 
 	if (lock != NULL && strtol(lock, NULL, 10) == getpid())
-		ha_files_warn_unless(ha_files_write(lock_path.text, lock, lock_bytes, 0600));
+		(void) ha_files_write(lock_path.text, lock, lock_bytes, 0600, HA_FILE_WARN);
 	if (options != NULL)
-		ha_files_warn_unless(ha_files_write(options_path.text, options, options_bytes, 0600));
+		(void) ha_files_write(options_path.text, options, options_bytes, 0600, HA_FILE_WARN);
 	free(lock);
 	free(options);
 	return ok;

@@ -146,9 +146,9 @@ write_channel(const HaAlike *alike, const char *name, char *hex, HaFault *fault)
 		return true;
 	for (unsigned char byte; sscanf(hex + 2 * count, "%2hhx", &byte) == 1;)
 		hex[count++] = (char) byte;
-	if (!(ha_files_is_directory(folder.text) || ha_files_make_directory(folder.text, 0700)) ||
-		!ha_files_write(path.text, hex, count, 0600))
-		return ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+	if (!(ha_files_is_directory(folder.text) || ha_files_make_directory(folder.text, 0700, fault)) ||
+		!ha_files_write(path.text, hex, count, 0600, fault))
+		return false;
 	tell(alike, ha_path("copied from the leader: alert channel %s", name));
 	return true;
 }

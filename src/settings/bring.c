@@ -269,14 +269,14 @@ ha_bring_check(const HaLocalPlaces *places, HaFault *fault)
  * What may be a password goes from `text` into a file of its own, when the leader keeps it from other accounts. Those
  * must go on reading postgresql.conf: Debian's psql finds the port there.
  */
-static bool
-keep_private(char **text, const char *directory, HaTeller teller)
+[[nodiscard]] static bool
+keep_private(char **text, const char *directory, HaTeller teller, HaFault *fault)
 {
 	static const char include[] = "include = '" HA_LOCAL_PRIVATE "'\n";
 	const char *rest = *text;
 	char *public = calloc(strlen(rest) + sizeof(include) + 1, 1);
 	char *private = calloc(strlen(rest) + 2, 1);
-	bool ok = public != NULL && private != NULL;
+	bool ok = (public != NULL && private != NULL) || ha_fault(fault, NULL, "out of memory");
 
 	if (ok && strstr(rest, include) == NULL)
 		memcpy(public, include, sizeof(include));
@@ -287,7 +287,7 @@ keep_private(char **text, const char *directory, HaTeller teller)
 
 		snprintf(to + strlen(to), (size_t) line.length + 2, "%.*s\n", line.length, line.at);
 	}
-	ok = ok && ha_files_write(ha_path("%s/" HA_LOCAL_PRIVATE, directory).text, private, strlen(private), 0600);
+	ok = ok && ha_files_write(ha_path("%s/" HA_LOCAL_PRIVATE, directory).text, private, strlen(private), 0600, fault);
 	teller.tell(teller.self,
 				"settings that may contain a password are stored in " HA_LOCAL_PRIVATE
 				", because other accounts cannot read them on the leader");
@@ -306,13 +306,18 @@ is_public(const char *path)
 }
 
 char *
-ha_bring_settings(const HaShown *shown, const char *before, const char *directory, HaTeller teller)
+ha_bring_settings(const HaShown *shown, const char *before, const char *directory, HaTeller teller, HaFault *fault)
 {
 	char *text = without_missing_includes(merged_settings(before, directory, shown->text[HA_SHOWN_SETTINGS], teller),
 										  directory, teller);
 
-	if (text == NULL || strstr(shown->places, "private") == NULL ||
-		!is_public(ha_path("%s/postgresql.conf", directory).text) || keep_private(&text, directory, teller))
+	if (text == NULL)
+	{
+		ha_fault(fault, NULL, "out of memory");
+		return NULL;
+	}
+	if (strstr(shown->places, "private") == NULL || !is_public(ha_path("%s/postgresql.conf", directory).text) ||
+		keep_private(&text, directory, teller, fault))
 		return text;
 	free(text);
 	return NULL;
@@ -344,8 +349,8 @@ drop_missing_includes(const char *data, HaTeller teller, HaFault *fault)
 {
 	HaPath path = ha_path("%s/postgresql.conf", data);
 	char *text = without_missing_includes(ha_files_read(path.text, TEXT_BYTES, NULL), data, teller);
-	bool ok = (text != NULL && ha_files_edit(path.text, text, strlen(text))) ||
-		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+	bool ok = (text != NULL || ha_file_fault(fault, HA_FILE_READ, path.text)) &&
+		ha_files_edit(path.text, text, strlen(text), fault);
 
 	free(text);
 	return ok;
@@ -365,19 +370,18 @@ write_files(const HaShown *shown, const char *directory, HaTeller teller, HaFaul
 		if (shown->text[file] == NULL)
 			continue;
 		before = done[file].before = ha_files_read(path.text, TEXT_BYTES, NULL);
-		ok = before != NULL || errno == ENOENT;
+		ok = before != NULL || errno == ENOENT || ha_file_fault(fault, HA_FILE_READ, path.text);
 		if (before != NULL && !ha_files_exists(kept.text))
-			ok = done[file].kept = ha_files_write(kept.text, before, strlen(before), 0600);
+			ok = done[file].kept = ha_files_write(kept.text, before, strlen(before), 0600, fault);
 		done[file].written = ok;
 		if (ok && file == HA_SHOWN_SETTINGS)
-			text = ha_bring_settings(shown, before != NULL ? before : "", directory, teller);
-		else if (ok)
-			text = rules(file, shown->text[file], teller);
+			text = ha_bring_settings(shown, before != NULL ? before : "", directory, teller, fault);
+		else if (ok && (text = rules(file, shown->text[file], teller)) == NULL)
+			ha_fault(fault, NULL, "out of memory");
 		if (text != NULL && file == HA_SHOWN_HBA && is_public(path.text) &&
 			(strstr(text, "passwd") || strstr(text, "secret")))
-			ok = chmod(path.text, 0640) == 0;
-		ok = (ok && text != NULL && ha_files_edit(path.text, text, strlen(text))) ||
-			ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+			ok = chmod(path.text, 0640) == 0 || ha_file_fault(fault, HA_FILE_SET_PERMISSIONS, path.text);
+		ok = ok && text != NULL && ha_files_edit(path.text, text, strlen(text), fault);
 		free(text);
 		if (!ok)
 			return false;
@@ -395,8 +399,8 @@ ha_bring_into_copy(HaShown *shown, const HaLocal *local, const char *config, HaT
 	for (int file = 0; file < HA_SHOWN_COUNT; file++)
 	{
 		if (config != NULL || !came_along(shown, file, local->data))
-			ha_files_warn_unless(
-				ha_files_remove(local->data, ha_shown_names[file])); /* it would be taken for the one that counts */
+			(void) ha_files_remove(local->data, ha_shown_names[file],
+								   HA_FILE_WARN); /* it would be taken for the one that counts */
 		else if (file != HA_SHOWN_SETTINGS || strstr(shown->places, "includes") == NULL)
 		{
 			free(shown->text[file]);
@@ -417,7 +421,7 @@ ha_bring_undo(const char *directory)
 
 		if (before == NULL)
 			ha_files_discard(path.text);
-		else if (ha_files_edit(path.text, before, strlen(before)) && done[file].kept)
+		else if (ha_files_edit(path.text, before, strlen(before), HA_FAULT_IGNORED) && done[file].kept)
 			ha_files_discard(ha_path("%s" KEPT, path.text).text);
 	}
 }

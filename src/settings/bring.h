@@ -64,7 +64,8 @@ ha_bring_into_copy(HaShown *shown, const HaLocal *local, const char *config, HaT
  * Returns the text of directory/postgresql.conf, which is `before`, with the leader's settings and without our block.
  * The caller frees it. It is NULL if memory is lacking, or if the file for passwords could not be written.
  */
-extern char *ha_bring_settings(const HaShown *shown, const char *before, const char *directory, HaTeller teller);
+[[nodiscard]] extern char *
+ha_bring_settings(const HaShown *shown, const char *before, const char *directory, HaTeller teller, HaFault *fault);
 
 /* The lines with this map admit the account that has restored a server. They never go to another machine. */
 #define HA_BRING_RESTORE_MAP "haops_restore"

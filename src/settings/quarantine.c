@@ -157,8 +157,7 @@ end_rule(const HaLocal *local, const char *setting, HaFault *fault)
 		const char *rest = line.at + line.length + (line.at[line.length] == '\n');
 
 		memmove(text + (line.at - text), rest, strlen(rest) + 1);
-		ok = ha_files_edit(path.text, text, strlen(text)) ||
-			ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+		ok = ha_files_edit(path.text, text, strlen(text), fault);
 	}
 	free(text);
 	return ok;

@@ -213,13 +213,14 @@ prepend(const HaLocal *local, const char *name, HaPath line, HaFault *fault)
 	HaPath path = ha_path("%s/%s", local->config, name);
 	char *before = ha_settings_read(local->config, name);
 	char *text = NULL;
-	bool ok = (before != NULL || errno == ENOENT) &&
-		asprintf(&text, "%s\n%s", line.text, before != NULL ? before : "") > 0 &&
-		ha_files_edit(path.text, text, strlen(text));
+	bool ok = (before != NULL || errno == ENOENT || ha_file_fault(fault, HA_FILE_READ, path.text)) &&
+		(asprintf(&text, "%s\n%s", line.text, before != NULL ? before : "") > 0 ||
+		 ha_fault(fault, NULL, "out of memory")) &&
+		ha_files_edit(path.text, text, strlen(text), fault);
 
 	free(text);
 	free(before);
-	return ok || ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+	return ok;
 }
 
 bool

@@ -87,12 +87,13 @@ replace_file(const HaLocal *local, const char *name, const char *text, HaFault *
 	HaPath path = ha_path("%s/%s", local->config, name);
 	HaPath kept = ha_path("%s.before-restore", path.text);
 	char *before = strcmp(local->config, local->data) != 0 ? ha_settings_read(local->config, name) : NULL;
-	bool ok = text != NULL &&
-		(before == NULL || ha_files_exists(kept.text) || ha_files_write(kept.text, before, strlen(before), 0600)) &&
-		ha_files_edit(path.text, text, strlen(text));
+	bool ok = (text != NULL || ha_fault(fault, NULL, "out of memory")) &&
+		(before == NULL || ha_files_exists(kept.text) ||
+		 ha_files_write(kept.text, before, strlen(before), 0600, fault)) &&
+		ha_files_edit(path.text, text, strlen(text), fault);
 
 	free(before);
-	return ok || ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+	return ok;
 }
 
 /* Rules that were written out have lost the marks of our block, so its lines are taken out and written anew. */
@@ -187,14 +188,18 @@ write_settings(const HaSaved *saved, const HaLocal *local, HaTeller teller, HaFa
 	bool ok;
 
 	snprintf(shown.places, sizeof(shown.places), "%.90s", ha_saved_fact(saved, "places").text);
-	merged = ha_bring_settings(&shown, before != NULL ? before : "", local->config, teller);
+	merged = ha_bring_settings(&shown, before != NULL ? before : "", local->config, teller, fault);
 	ok = merged != NULL && file != NULL && block_file != NULL && fputs(merged, file) >= 0;
 	if (ok)
 		add_machine_lines(saved, local, file, block_file);
 	ok = (file == NULL || fclose(file) == 0) && ok;
-	ok = (block_file == NULL || fclose(block_file) == 0) && ok &&
-		ha_conffile_add(block, sizeof(block), "include_if_exists", ha_settings_path(local->config, ledger.text));
-	ok = replace_file(local, "postgresql.conf", ok ? text : NULL, fault) &&
+	ok = (block_file == NULL || fclose(block_file) == 0) && ok;
+	if (merged != NULL && !ok)
+		ha_fault(fault, NULL, "the settings are too long");
+	ok = ok &&
+		(ha_conffile_add(block, sizeof(block), "include_if_exists", ha_settings_path(local->config, ledger.text)) ||
+		 ha_fault(fault, NULL, "path \"%s\" is too long", ledger.text));
+	ok = ok && replace_file(local, "postgresql.conf", text, fault) &&
 		ha_conffile_set_block(ha_path("%s/postgresql.conf", local->config).text, block, HA_CONF_END, fault);
 	free(merged);
 	free(text);
@@ -208,11 +213,12 @@ write_altered(const HaSaved *saved, const HaLocal *local, HaFault *fault)
 {
 	HaPath path = ha_path("%s/" AUTO_CONF, local->data);
 	char *text = NULL;
-	bool ok = asprintf(&text, AUTO_CONF_HEADING "%s", saved->part[HA_SAVED_ALTERED]) > 0 &&
-		ha_files_write(path.text, text, strlen(text), 0600);
+	bool ok = (asprintf(&text, AUTO_CONF_HEADING "%s", saved->part[HA_SAVED_ALTERED]) > 0 ||
+			   ha_fault(fault, NULL, "out of memory")) &&
+		ha_files_write(path.text, text, strlen(text), 0600, fault);
 
 	free(text);
-	return ok || ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+	return ok;
 }
 
 bool

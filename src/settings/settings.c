@@ -190,22 +190,23 @@ add_wishes(const HaSettingsWishes *wishes, char *block)
 }
 
 /* Every process would log a missing file at every reload. */
-static bool
-add_cluster_settings(const HaLocal *local, char *block)
+[[nodiscard]] static bool
+add_cluster_settings(const HaLocal *local, char *block, HaFault *fault)
 {
-	char path[PATH_MAX];
+	HaPath path = ha_path("%s/" HA_LEDGER_FILE, local->data);
 
-	return ha_files_path(path, local->data, HA_LEDGER_FILE) &&
-		(ha_files_exists(path) || ha_files_write(path, "", 0, 0600)) &&
-		put(block, "include_if_exists", ha_settings_path(local->config, path));
+	if (!ha_files_exists(path.text) && !ha_files_write(path.text, "", 0, 0600, fault))
+		return false;
+	return put(block, "include_if_exists", ha_settings_path(local->config, path.text)) ||
+		ha_fault(fault, NULL, "path \"%s\" is too long", path.text);
 }
 
 static bool
-add_include(const HaLocal *local, char *block)
+add_include(const HaLocal *local, char *block, HaFault *fault)
 {
 	char path[PATH_MAX];
 
-	return add_cluster_settings(local, block) && ha_files_path(path, local->state, HA_LOCAL_SERVER_CONF) &&
+	return add_cluster_settings(local, block, fault) && ha_files_path(path, local->state, HA_LOCAL_SERVER_CONF) &&
 		ha_conffile_add(block, BLOCK_SIZE, "include_if_exists", ha_settings_path(local->config, path));
 }
 
@@ -250,9 +251,7 @@ bool
 ha_settings_lines_since_first_release(const HaLocal *local, char lines[HA_SETTINGS_BLOCK_SIZE], HaFault *fault)
 {
 	return add_at_least(local, "max_worker_processes", HA_SETTINGS_WORKERS_MIN, "", lines, fault) &&
-		add_tls(local, lines, fault) &&
-		(add_cluster_settings(local, lines) ||
-		 ha_fault(fault, NULL, "could not create \"%s/" HA_LEDGER_FILE "\": %s", local->data, strerror(errno)));
+		add_tls(local, lines, fault) && add_cluster_settings(local, lines, fault);
 }
 
 void
@@ -282,7 +281,7 @@ ha_settings_write(const HaLocal *local, const HaControl *control, const HaSettin
 	if (ha_files_path(path, local->config, "postgresql.conf") && keep_others(local, block) &&
 		ha_conffile_set_block(path, block, HA_CONF_END, fault) && add_needs(local, control, wishes, block, fault) &&
 		(wishes->no_tls || add_tls(local, block, fault)) && add_blanks(local, block, fault) &&
-		add_wishes(wishes, block) && add_include(local, block))
+		add_wishes(wishes, block) && add_include(local, block, fault))
 		return ha_conffile_set_block(path, block, HA_CONF_END, fault) &&
 			ha_pgdata_setting_number(local->programs, local->config, "port", &(long){0},
 									 fault); /* PostgreSQL takes it */

@@ -77,11 +77,11 @@ append(const HaLocal *local, const char *name, const char *lines, const char *in
 	char *before = ha_settings_read(local->config, name);
 	char *after = NULL;
 	bool ok = (lines[0] == '\0' && include[0] == '\0') ||
-		((before != NULL || errno == ENOENT) &&
-		 asprintf(&after, "%s\n# pg_haops has moved these settings here.\n%s%s", before != NULL ? before : "", lines,
-				  include) > 0 &&
-		 ha_files_edit(path.text, after, strlen(after))) ||
-		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+		((before != NULL || errno == ENOENT || ha_file_fault(fault, HA_FILE_READ, path.text)) &&
+		 (asprintf(&after, "%s\n# pg_haops has moved these settings here.\n%s%s", before != NULL ? before : "", lines,
+				   include) > 0 ||
+		  ha_fault(fault, NULL, "out of memory")) &&
+		 ha_files_edit(path.text, after, strlen(after), fault));
 
 	free(before);
 	free(after);

@@ -31,6 +31,7 @@ typedef struct Plain
 	char *text;
 	size_t size;
 	char kept[1024]; /* These are the names of the lines that we leave. */
+	HaFault *fault;
 } Plain;
 
 static bool
@@ -107,7 +108,7 @@ keep_value(Plain *plain, const char *name, const char *value)
 	char line[2 * HA_PGDATA_VALUE_SIZE + 128] = "";
 
 	if (!ha_conffile_add(line, sizeof(line), name, value))
-		return false;
+		return ha_fault(plain->fault, NULL, "the value of %s is too long, or contains a line break", name);
 	keep_line(plain, (HaSpan){line, (int) strlen(line) - 1});
 	return true;
 }
@@ -204,7 +205,8 @@ make_plain(Plain *plain, const char *text, const char *ledger, bool with_block)
 				keep_line(plain, setting);
 		}
 	}
-	return ha_files_write(ha_path("%s/" TRIAL_FILE, plain->local->config).text, plain->text, strlen(plain->text), 0600);
+	return ha_files_write(ha_path("%s/" TRIAL_FILE, plain->local->config).text, plain->text, strlen(plain->text), 0600,
+						  plain->fault);
 }
 
 /* The DBA's own line counts if it has every library that was loaded, but for those that he has taken out of it. */
@@ -264,7 +266,7 @@ add_at_least(Plain *plain, const char *name, long least)
 
 	return value.text[0] == '\0' || strtol(value.text, NULL, 10) >= least ||
 		(ha_conffile_unset(ha_path("%s/postgresql.auto.conf", plain->local->data).text, (const char *[]){name, NULL},
-						   &(int){0}, HA_FAULT_IGNORED) &&
+						   &(int){0}, plain->fault) &&
 		 keep_value(plain, name, ha_path("%ld", least).text));
 }
 
@@ -311,8 +313,10 @@ keep_archiving(Plain *plain, const char *altered, HaFault *fault)
 	char line[2 * HA_PGDATA_VALUE_SIZE + 32] = "";
 
 	if (!ha_local_setting_if_known(local, "pg_haops.archive_command", command, fault) ||
-		!keep_value(plain, "archive_library", "") || !ha_conffile_add(line, sizeof(line), "archive_command", command))
+		!keep_value(plain, "archive_library", ""))
 		return false;
+	if (!ha_conffile_add(line, sizeof(line), "archive_command", command))
+		return ha_fault(fault, NULL, "the value of %s is too long, or contains a line break", "archive_command");
 	line[strlen(line) - 1] = '\0';
 	return command[0] == '\0' || ha_conffile_keep_line(altered, line, fault);
 }
@@ -341,8 +345,8 @@ keep_shared_rules(const HaLocal *local)
 		if (text != NULL && ha_auth_rules_has_marks(text))
 		{
 			ha_auth_rules_remove_marks(text);
-			ha_files_warn_unless(
-				ha_files_edit(ha_path("%s/%s", local->config, ha_auth_rules_name(kind)).text, text, strlen(text)));
+			(void) ha_files_edit(ha_path("%s/%s", local->config, ha_auth_rules_name(kind)).text, text, strlen(text),
+								 HA_FILE_WARN);
 		}
 		free(text);
 	}
@@ -391,20 +395,21 @@ write_plain(Plain *plain, const char *altered, bool archives, HaFault *fault)
 {
 	const HaLocal *local = plain->local;
 	HaPath path = ha_path("%s/postgresql.conf", local->config);
-	char *text = ha_files_read(path.text, CONF_BYTES_MAX, &plain->size);
 	char *read = ha_files_read(ha_path("%s/" HA_LEDGER_FILE, local->data).text, HA_LEDGER_SIZE, NULL);
 	const char *ledger = read != NULL ? read : "";
-	bool ok;
+	char *text = ha_files_read(path.text, CONF_BYTES_MAX, &plain->size);
+	bool ok = text != NULL || ha_file_fault(fault, HA_FILE_READ, path.text);
 
+	plain->fault = fault;
 	plain->size = 2 * plain->size + 16 * sizeof(plain->libraries) + 4 * HA_LEDGER_SIZE;
-	ok = (text != NULL && (plain->text = calloc(plain->size, 1)) != NULL && make_plain(plain, text, ledger, false) &&
-		  make_plain(plain, text, ledger, true) && keep_secrets(ledger, text, altered, fault) &&
-		  keep_libraries(plain) && add_demands(plain) && (!archives || keep_archiving(plain, altered, fault)) &&
-		  (plain->was_member || plain_value(plain, "synchronous_standby_names").text[0] == '\0' ||
-		   keep_value(plain, "synchronous_standby_names", "")) &&
-		  restore_upstream(plain, altered, fault) && ha_files_edit(path.text, plain->text, strlen(plain->text))) ||
-		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
-	ha_files_warn_unless(ha_files_remove(local->config, TRIAL_FILE));
+	ok = ok && ((plain->text = calloc(plain->size, 1)) != NULL || ha_fault(fault, NULL, "out of memory")) &&
+		make_plain(plain, text, ledger, false) && make_plain(plain, text, ledger, true) &&
+		keep_secrets(ledger, text, altered, fault) && keep_libraries(plain) && add_demands(plain) &&
+		(!archives || keep_archiving(plain, altered, fault)) &&
+		(plain->was_member || plain_value(plain, "synchronous_standby_names").text[0] == '\0' ||
+		 keep_value(plain, "synchronous_standby_names", "")) &&
+		restore_upstream(plain, altered, fault) && ha_files_edit(path.text, plain->text, strlen(plain->text), fault);
+	(void) ha_files_remove(local->config, TRIAL_FILE, HA_FILE_WARN);
 	free(read);
 	free(text);
 	free(plain->text);
@@ -427,7 +432,7 @@ ha_settings_remove(const HaLocal *local, HaFault *fault)
 	keep_shared_rules(local);
 	if (!write_plain(&plain, altered.text, archives, fault))
 		return false;
-	ha_files_warn_unless(ha_files_remove(local->data, HA_LEDGER_FILE));
+	(void) ha_files_remove(local->data, HA_LEDGER_FILE, HA_FILE_WARN);
 	ha_files_discard(
 		ha_path("%s/" HA_LEDGER_PAGE_FILE, local->data).text); /* Its logins may have been removed since. */
 	if (plain.kept[0] != '\0')

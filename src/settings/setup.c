@@ -35,13 +35,20 @@ read_conf(const char *directory, const char *name)
 	return ha_files_path(path, directory, name) ? ha_files_read(path, CONF_BYTES_MAX, NULL) : NULL;
 }
 
+static bool
+refuse_unread(const HaLocal *local, const char *name, HaFault *fault)
+{
+	ha_file_fault(fault, HA_FILE_READ, ha_path("%s/%s", local->config, name).text);
+	return ha_fault_hint(fault, "specify the directory that contains this file with --config");
+}
+
 static void
 restore_conf(const char *directory, const char *name, char *text)
 {
 	char path[PATH_MAX];
 
 	if (text != NULL && ha_files_path(path, directory, name))
-		ha_files_warn_unless(ha_files_edit(path, text, strlen(text)));
+		(void) ha_files_edit(path, text, strlen(text), HA_FILE_WARN);
 	free(text);
 }
 
@@ -53,15 +60,14 @@ ha_setup_begin(HaSetup *setup, const HaLocal *local, HaFault *fault)
 	setup->had_folder = ha_local_is_member(local);
 	setup->conf = read_conf(local->config, "postgresql.conf");
 	if (setup->conf == NULL)
-		return ha_fault(fault, "specify the directory that contains this file with --config",
-						"could not read \"%s/postgresql.conf\": %s", local->config, strerror(errno));
+		return refuse_unread(local, "postgresql.conf", fault);
 	setup->hba = read_conf(local->config, "pg_hba.conf");
 	if (setup->hba == NULL)
 	{
+		refuse_unread(local, "pg_hba.conf", fault);
 		free(setup->conf);
 		setup->conf = NULL;
-		return ha_fault(fault, "specify the directory that contains this file with --config",
-						"could not read \"%s/pg_hba.conf\": %s", local->config, strerror(errno));
+		return false;
 	}
 	setup->auto_conf = read_conf(local->data, "postgresql.auto.conf");
 	return true;
@@ -75,10 +81,10 @@ remove_folder(const HaLocal *local, const char *folder)
 	HaPath aside = ha_path("%s/pgsql_tmp.channels", local->data);
 	bool kept = rename(channels.text, aside.text) == 0;
 
-	ha_files_warn_unless(ha_files_remove_tree(folder));
-	if (kept && ha_files_make_directory(folder, 0700) &&
-		ha_files_make_directory(ha_path("%s/" HA_LOCAL_STATE, local->data).text, 0700))
-		ha_files_warn_unless(ha_files_rename(aside.text, channels.text));
+	(void) ha_files_remove_tree(folder, HA_FILE_WARN);
+	if (kept && ha_files_make_directory(folder, 0700, HA_FAULT_IGNORED) &&
+		ha_files_make_directory(ha_path("%s/" HA_LOCAL_STATE, local->data).text, 0700, HA_FAULT_IGNORED))
+		(void) ha_files_rename(aside.text, channels.text, HA_FILE_WARN);
 }
 
 void
@@ -95,7 +101,7 @@ ha_setup_undo(HaSetup *setup)
 	if (!setup->had_folder && ha_files_path(folder, local->data, HA_LOCAL_FOLDER))
 	{
 		for (int i = 0; ours[i] != NULL; i++)
-			ha_files_warn_unless(ha_files_remove(local->state, ours[i]));
+			(void) ha_files_remove(local->state, ours[i], HA_FILE_WARN);
 		remove_folder(local, folder);
 	}
 	memset(setup, 0, sizeof(*setup));
@@ -246,8 +252,7 @@ copy_key(const HaLocal *local, const HaKey *key, HaFault *fault)
 		ha_key_wipe(&there);
 		return same || ha_fault(fault, NULL, "key file \"%s\" contains a different key", local->key_file);
 	}
-	return ha_key_write(local->key_file, key) ||
-		ha_fault(fault, NULL, "could not write \"%s\": %s", local->key_file, strerror(errno));
+	return ha_key_write(local->key_file, key, fault);
 }
 
 bool
@@ -255,16 +260,13 @@ ha_setup_secrets(const HaLocal *local, const HaKey *key, HaFault *fault)
 {
 	static const char empty[] = "# Written by pg_haops whenever the leader changes. Do not edit: changes are lost.\n"
 								"primary_conninfo = ''\n";
-	char conf[PATH_MAX];
 
 	if (!ha_local_make_state(local, fault) || !ha_format_mark_member(local->state, fault) ||
 		!copy_key(local, key, fault) || !ha_keyring_remove_second(local->key_file, fault) ||
 		!ha_login_write_authority(local->state, key, NULL, fault) ||
 		!ha_login_write_passfile(local->state, key, NULL, fault))
 		return false;
-	if (ha_files_path(conf, local->state, HA_LOCAL_SERVER_CONF) && ha_files_write(conf, empty, strlen(empty), 0600))
-		return true;
-	return ha_fault(fault, NULL, "could not write \"%s\": %s", conf, strerror(errno));
+	return ha_files_write(ha_path("%s/" HA_LOCAL_SERVER_CONF, local->state).text, empty, strlen(empty), 0600, fault);
 }
 
 bool
@@ -276,6 +278,5 @@ ha_setup_state(const HaLocal *local, const HaHard *hard, HaFault *fault)
 	if (error != HA_STORE_OK)
 		return ha_local_store_fault(local, error, fault);
 	ha_store_close(&store);
-	return ha_watermark_remove(local->state) ||
-		ha_fault(fault, NULL, "could not remove the watermark file in \"%s\": %s", local->state, strerror(errno));
+	return ha_watermark_remove(local->state, fault);
 }

@@ -417,8 +417,8 @@ write_etcd(const HaCreate *plan, const HaHard *hard, HaFault *fault)
 		(HaStatus){.cluster = hard->cluster, .system_id = hard->system_id, .config = hard->config, .has_config = true};
 	snprintf(status.cluster_name, sizeof(status.cluster_name), "%s", plan->given->cluster);
 	return ha_etcd_store_create(plan->takeover->etcd, &status, fault) &&
-		((count >= 0 && ha_files_write(path.text, next, strlen(next), 0600)) ||
-		 ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno)));
+		(count >= 0 || ha_fault(fault, NULL, "the settings are too long")) &&
+		ha_files_write(path.text, next, strlen(next), 0600, fault);
 }
 
 /* An existing server's service may create its socket directory, or name one. A server that ran has a usable one. */
@@ -544,9 +544,9 @@ static void
 take_back(const HaCreate *plan, bool existed)
 {
 	if (existed)
-		ha_files_warn_unless(ha_files_empty(plan->local.data));
+		(void) ha_files_empty(plan->local.data, HA_FILE_WARN);
 	else
-		ha_files_warn_unless(ha_files_remove_tree(plan->local.data));
+		(void) ha_files_remove_tree(plan->local.data, HA_FILE_WARN);
 }
 
 bool

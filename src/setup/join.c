@@ -199,7 +199,7 @@ keep_adopted_slots(const HaLocal *local, const HaConfig *config)
 					   "tool, drop it with pg_drop_replication_slot()",
 					   name);
 		if (!of_patroni && !ha_files_exists(ha_path("%s/" HA_LOCAL_COPIED_SLOT, found.gl_pathv[i]).text))
-			ha_files_warn_unless(ha_files_write_line(found.gl_pathv[i], HA_LOCAL_OWN_SLOT, ""));
+			(void) ha_files_write_line(found.gl_pathv[i], HA_LOCAL_OWN_SLOT, "", HA_FILE_WARN);
 	}
 	globfree(&found);
 }
@@ -554,7 +554,7 @@ write_state(HaJoin *join, HaFault *fault)
 	if (ha_files_exists(join->local.state) && ha_store_set_aside(join->local.state) == HA_STORE_FAILED)
 		return ha_fault(fault, NULL, "could not rename the old state file in \"%s\": %s", join->local.state,
 						strerror(errno));
-	ha_files_warn_unless(ha_files_remove(join->local.state, HA_LOCAL_NEEDS_CLONE));
+	(void) ha_files_remove(join->local.state, HA_LOCAL_NEEDS_CLONE, HA_FILE_WARN);
 	return ha_setup_state(&join->local, &hard, fault);
 }
 
@@ -634,8 +634,7 @@ copy_cluster_settings(HaJoin *join, HaFault *fault)
 
 	return ha_pgconn_value(ha_member_target(&join->contact.key, leader), HA_SQL(sql, HA_LEDGER_FILE), ledger,
 						   sizeof(ledger), fault) &&
-		(ha_files_write(path.text, ledger, strlen(ledger), 0600) ||
-		 ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno)));
+		ha_files_write(path.text, ledger, strlen(ledger), 0600, fault);
 }
 
 static bool

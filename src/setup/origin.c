@@ -31,8 +31,8 @@ protection_of(const HaSaved *saved, bool had_backup_server)
 	return list;
 }
 
-static bool
-write_missing(const char *data, HaPath list)
+[[nodiscard]] static bool
+write_missing(const char *data, HaPath list, HaFault *fault)
 {
 	HaPath lines = {"\n"};
 
@@ -41,21 +41,19 @@ write_missing(const char *data, HaPath list)
 		if (item[0] != '\0' && strstr(lines.text, ha_path("\n%s\n", item).text) == NULL)
 			lines = ha_path("%s%s\n", lines.text, item);
 	}
-	return ha_files_write(ha_path("%s/" HA_SAVED_MISSING_FILE, data).text, lines.text + 1, strlen(lines.text + 1),
-						  0600);
+	return ha_files_write(ha_path("%s/" HA_SAVED_MISSING_FILE, data).text, lines.text + 1, strlen(lines.text + 1), 0600,
+						  fault);
 }
 
 bool
 ha_origin_write(const char *data, bool is_recovered, bool had_backup_server, HaFault *fault)
 {
 	HaSaved saved = {0};
-	bool ok = ha_files_write_line(data, ORIGIN_FILE, is_recovered ? RECOVERED : "copy") &&
+	bool ok = ha_files_write_line(data, ORIGIN_FILE, is_recovered ? RECOVERED : "copy", fault) &&
 		(!is_recovered || !ha_saved_read(&saved, NULL, data) ||
-		 (ha_files_write_line(data, HA_SAVED_FORMER_FILE, saved.part[HA_SAVED_MEMBERS]) &&
-		  write_missing(data, protection_of(&saved, had_backup_server))));
+		 (ha_files_write_line(data, HA_SAVED_FORMER_FILE, saved.part[HA_SAVED_MEMBERS], fault) &&
+		  write_missing(data, protection_of(&saved, had_backup_server), fault)));
 
-	if (!ok)
-		ha_fault(fault, NULL, "could not write to directory \"%s\": %s", data, strerror(errno));
 	ha_saved_free(&saved);
 	return ok;
 }
@@ -85,5 +83,5 @@ ha_origin_read(const char *data, const char *name)
 void
 ha_origin_remove(const char *data)
 {
-	ha_files_warn_unless(ha_files_remove(data, ORIGIN_FILE));
+	(void) ha_files_remove(data, ORIGIN_FILE, HA_FILE_WARN);
 }

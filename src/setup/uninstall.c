@@ -101,16 +101,16 @@ may_go(const HaLocal *local, bool *last, HaFault *fault)
 				 "the last member was not shut down cleanly as the leader: its state is \"%s\"", control.state_text);
 }
 
-static bool
-remove_slots(const HaLocal *local)
+[[nodiscard]] static bool
+remove_slots(const HaLocal *local, HaFault *fault)
 {
 	glob_t found;
-	bool ok = ha_files_remove_tree(ha_path("%s/pg_replslot/" HA_LOGIN_BACKUP, local->data).text);
+	bool ok = ha_files_remove_tree(ha_path("%s/pg_replslot/" HA_LOGIN_BACKUP, local->data).text, fault);
 
 	if (ha_files_glob(local->data, "pg_replslot/pg_haops_*", 0, &found) == 0)
 	{
 		for (size_t i = 0; ok && i < found.gl_pathc; i++)
-			ok = ha_files_remove_tree(found.gl_pathv[i]);
+			ok = ha_files_remove_tree(found.gl_pathv[i], fault);
 	}
 	globfree(&found);
 	return ok;
@@ -171,28 +171,28 @@ keep(const HaLocal *local, const char *name, const char *what, HaFault *fault)
 		if (rename(folder.text, places_to_try[i].text) == 0)
 			return printf("moved %s to \"%s\"\n", what, places_to_try[i].text) > 0;
 	}
-	return ha_fault(fault, "move the directory out of the data directory manually, then try again",
-					"could not move \"%s\": %s", folder.text, strerror(errno));
+	ha_file_fault_rename(fault, folder.text, places_to_try[2].text);
+	return ha_fault_hint(fault, "move the directory out of the data directory manually, then try again");
 }
 
 /* Without the library nothing would expire the history, and a later restore would use an outdated configuration. */
-static bool
-remove_history_and_saved_config(const HaLocal *local)
+[[nodiscard]] static bool
+remove_history_and_saved_config(const HaLocal *local, HaFault *fault)
 {
-	return ha_files_remove_tree(ha_path("%s/" HA_ACTIVITY_DIRECTORY, local->data).text) &&
-		ha_files_remove(local->data, HA_SAVED_MISSING_FILE) &&
-		ha_files_remove_tree(ha_path("%s/" HA_SAVED_FILE, local->data).text);
+	return ha_files_remove_tree(ha_path("%s/" HA_ACTIVITY_DIRECTORY, local->data).text, fault) &&
+		ha_files_remove(local->data, HA_SAVED_MISSING_FILE, fault) &&
+		ha_files_remove_tree(ha_path("%s/" HA_SAVED_FILE, local->data).text, fault);
 }
 
 /* At one moment: without its state the next run would take the last member for a copy. */
-static bool
-remove_folder(const HaLocal *local)
+[[nodiscard]] static bool
+remove_folder(const HaLocal *local, HaFault *fault)
 {
 	HaPath removed = ha_path("%s/" REMOVED, local->data);
 
-	return ha_files_remove_tree(removed.text) &&
-		rename(ha_path("%s/" HA_LOCAL_FOLDER, local->data).text, removed.text) == 0 &&
-		ha_files_remove_tree(removed.text) && ha_files_sync_directory(local->data);
+	return ha_files_remove_tree(removed.text, fault) &&
+		ha_files_rename(ha_path("%s/" HA_LOCAL_FOLDER, local->data).text, removed.text, fault) &&
+		ha_files_remove_tree(removed.text, fault) && ha_files_sync_directory(local->data, fault);
 }
 
 static bool
@@ -236,8 +236,8 @@ uninstall_copy(const HaLocal *local, HaFault *fault)
 		(control.state == HA_CONTROL_SHUT_DOWN && !ha_setup_drop_roles(local, fault)) ||
 		!ha_settings_remove(local, fault) || !unload_pglogical(local, fault))
 		return false;
-	if (!remove_history_and_saved_config(local))
-		return ha_fault(fault, NULL, "could not write to \"%s\": %s", local->data, strerror(errno));
+	if (!remove_history_and_saved_config(local, fault))
+		return false;
 	ha_archived_offer_histories(local->data);
 	printf("\"%s\" is plain PostgreSQL again\n", local->data);
 	tell_exposed(local);
@@ -268,14 +268,14 @@ uninstall_member(const HaLocal *local, HaFault *fault)
 		!keep(local, "channels", "the alert channels", fault) ||
 		!keep(local, "lost", "the WAL that rewinds discarded", fault))
 		return false;
-	if (last ? !ha_files_remove(local->data, HA_PGDATA_SIGNAL_STANDBY) :
-			   !ha_files_write(ha_path("%s/" HA_PGDATA_SIGNAL_STANDBY, local->data).text, "", 0, 0600))
-		return ha_fault(fault, NULL, "could not write to \"%s\": %s", local->data, strerror(errno));
+	if (last ? !ha_files_remove(local->data, HA_PGDATA_SIGNAL_STANDBY, fault) :
+			   !ha_files_write(ha_path("%s/" HA_PGDATA_SIGNAL_STANDBY, local->data).text, "", 0, 0600, fault))
+		return false;
 	if (!ha_settings_remove(local, fault) ||
 		!(last ? ha_setup_drop_roles(local, fault) && unload_pglogical(local, fault) : leave_archive(local, fault)))
 		return false;
-	if (!remove_slots(local) || !remove_history_and_saved_config(local) || !remove_folder(local))
-		return ha_fault(fault, NULL, "could not write to \"%s\": %s", local->data, strerror(errno));
+	if (!remove_slots(local, fault) || !remove_history_and_saved_config(local, fault) || !remove_folder(local, fault))
+		return false;
 	printf("\"%s\" is a plain %s\n", local->data,
 		   last					   ? "server again, and will accept writes when started" :
 			   has_upstream(local) ? "standby, and streams by your own primary_conninfo" :

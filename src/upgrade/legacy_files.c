@@ -38,11 +38,10 @@ extend_block(const char *path, const char *text, const char *lines, HaFault *fau
 	const char *at = block != NULL && block[0] != '\0' ? strstr(strstr(text, block), "include_if_exists") : NULL;
 	int before = (int) (at != NULL ? (size_t) (at - text) : strlen(text));
 	char *extended = NULL;
-	bool ok = asprintf(&extended, "%.*s%s%s%s", before, text, at != NULL ? "" : "\n", lines, text + before) >= 0 &&
-		ha_files_edit(path, extended, strlen(extended));
+	bool ok = (asprintf(&extended, "%.*s%s%s%s", before, text, at != NULL ? "" : "\n", lines, text + before) >= 0 ||
+			   ha_fault(fault, NULL, "out of memory")) &&
+		ha_files_edit(path, extended, strlen(extended), fault);
 
-	if (!ok)
-		ha_fault(fault, NULL, "could not write \"%s\": %s", path, strerror(errno));
 	free(extended);
 	free(block);
 	return ok;
@@ -55,7 +54,7 @@ renew_settings(const HaLocal *local, HaFault *fault)
 	char lines[HA_SETTINGS_BLOCK_SIZE] = "";
 	char ssl[HA_PGDATA_VALUE_SIZE];
 	char *text = ha_settings_read(local->config, "postgresql.conf");
-	bool ok = text != NULL || ha_fault(fault, NULL, "could not read \"%s\": %s", path.text, strerror(errno));
+	bool ok = text != NULL || ha_file_fault(fault, HA_FILE_READ, path.text);
 
 	if (text != NULL && !ha_conffile_includes(path.text, HA_LEDGER_FILE))
 		ok = ha_settings_lines_since_first_release(local, lines, fault) && extend_block(path.text, text, lines, fault);

@@ -107,7 +107,7 @@ find_key(HaBackupServer *server, HaFault *fault)
 	bool fits = text != NULL && strncmp(text + bom, "*:*:*:" HA_LOGIN_BACKUP ":", strlen(HA_LOGIN_BACKUP) + 7) == 0;
 	int error = text == NULL ? errno : 0;
 	/* libpq reads the file itself, and would take the mark for a part of the first field. */
-	bool marked = fits && bom > 0 && !ha_files_edit(given, text + bom, strlen(text + bom));
+	bool marked = fits && bom > 0 && !ha_files_edit(given, text + bom, strlen(text + bom), HA_FAULT_IGNORED);
 	struct stat about;
 
 	free(text);

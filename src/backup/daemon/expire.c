@@ -28,7 +28,7 @@ remove_entries(const HaRepository *repository, const char *folder,
 		HaPath below = ha_path("%s/%s", path.text, entry->d_name);
 
 		if (entry->d_name[0] != '.' && goes(entry->d_name, below.text, by))
-			ha_files_warn_unless(ha_files_remove_tree(below.text));
+			(void) ha_files_remove_tree(below.text, HA_FILE_WARN);
 	}
 	if (dir != NULL)
 		closedir(dir);
@@ -99,8 +99,9 @@ remove_chain(HaCatalog *catalog, int root)
 		remove_note(catalog, "", backup->id);
 		ha_files_discard(ha_repository_path(catalog->repository, "notes/%s.discarded", backup->id).text);
 		ha_repository_say(catalog->repository,
-						  ha_files_remove_tree(old.text) ? "backup %s expired, and was removed" :
-														   "backup %s expired, but its directory could not be removed",
+						  ha_files_remove_tree(old.text, HA_FAULT_IGNORED) ?
+							  "backup %s expired, and was removed" :
+							  "backup %s expired, but its directory could not be removed",
 						  backup->id);
 		backup->state = HA_BACKUP_FAILED;
 	}

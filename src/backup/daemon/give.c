@@ -81,7 +81,7 @@ have_sealed(const HaBackupServer *server, const HaWalFolder *wal, HaLsn from)
 		if (!ha_pgconn_value(ha_backup_target(server, server->board->leader, NULL),
 							 HA_SQL("SELECT haops_internal.seal_wal($1)", name), seal, sizeof(seal),
 							 HA_FAULT_IGNORED) ||
-			!ha_files_write_line(seals.text, name, seal))
+			!ha_files_write_line(seals.text, name, seal, HA_FAULT_IGNORED))
 			return false;
 		if (++asked == SEALS_AT_ONCE)
 			return true;

@@ -64,7 +64,7 @@ describe_server(const HaBackupServer *server, const HaCatalog *catalog, const Ha
 
 	if (trouble == NULL && access(notes.text, W_OK) != 0)
 	{
-		ha_fault(&unwritable, NULL, "could not write \"%s\": %s", notes.text, strerror(errno));
+		ha_file_fault(&unwritable, HA_FILE_WRITE_DIRECTORY, notes.text);
 		trouble = &unwritable; /* no backup could say that it has failed */
 	}
 	trouble_us = trouble == NULL ? 0 : trouble_us != 0 ? trouble_us : ha_clock_wall_us();

@@ -57,12 +57,6 @@ typedef struct Take
 } Take;
 
 static bool
-cant_write(const Take *take, HaFault *fault)
-{
-	return ha_fault(fault, NULL, "could not write \"%s\": %s", take->path.text, strerror(errno));
-}
-
-static bool
 enter(Take *take, HaBackupState state, HaFault *fault)
 {
 	bool ok;
@@ -259,8 +253,12 @@ copy(Take *take, HaFault *fault)
 		argv[used++] = take->mapping[i].text;
 	if (take->base_fd < 0)
 		take->base_fd = open(ha_repository_path(take->repository, "base").text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (take->base_fd < 0 || !ha_files_remove_tree(take->path.text) || mkdir(take->path.text, 0700) != 0)
-		return cant_write(take, fault);
+	if (take->base_fd < 0)
+		return ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, ha_repository_path(take->repository, "base").text);
+	if (!ha_files_remove_tree(take->path.text, fault))
+		return false;
+	if (mkdir(take->path.text, 0700) != 0)
+		return ha_file_fault(fault, HA_FILE_CREATE_DIRECTORY, take->path.text);
 	ha_task_begin(&task, take->repository->programs,
 				  &(HaProcessJob){.argv = argv, .cell = ha_cell_possible() ? &cell : NULL}, -1);
 	ok = watch_copy(take, &task, &conninfo, fault);
@@ -291,11 +289,14 @@ gather(Take *take, HaFault *fault)
 	{
 		HaPath link = ha_path("%s/pg_tblspc/%s", path, take->oid[i]);
 
-		if (unlink(link.text) == 0 && rename(ha_path("%s/" ARRIVALS "/%s", path, take->oid[i]).text, link.text) != 0)
-			return cant_write(take, fault);
+		if (unlink(link.text) == 0 &&
+			!ha_files_rename(ha_path("%s/" ARRIVALS "/%s", path, take->oid[i]).text, link.text, fault))
+			return false;
 	}
+	if (ok && !ha_files_remove_tree(ha_path("%s/" ARRIVALS, path).text, fault))
+		return false;
 	counted_bytes = 0;
-	ok = ok && ha_files_remove_tree(ha_path("%s/" ARRIVALS, path).text) && nftw(path, count_file, 16, FTW_PHYS) == 0;
+	ok = ok && nftw(path, count_file, 16, FTW_PHYS) == 0;
 	take->backup.size_bytes = counted_bytes;
 	return ok ||
 		ha_fault(fault, NULL,
@@ -354,9 +355,8 @@ look_for_wal(Take *take, bool *there, HaFault *fault)
 		HaFirstRecord first = ha_wal_folder_first_record(&wal, backup->tli);
 
 		backup->ended_us = commit_us > backup->ended_us ? commit_us : backup->ended_us;
-		ok = ha_files_write(ha_path("%s/" HA_BACKUP_FIRST_RECORD, take->path.text).text, first.byte, first.count,
-							0600) ||
-			cant_write(take, fault);
+		ok = ha_files_write(ha_path("%s/" HA_BACKUP_FIRST_RECORD, take->path.text).text, first.byte, first.count, 0600,
+							fault);
 		*there = ok;
 	}
 	ha_wal_folder_close(&wal);
@@ -396,7 +396,7 @@ check(Take *take, HaFault *fault)
 	bool ok;
 
 	ha_verify_begin(take->repository, take->folder, &task);
-	ok = syncfs(take->base_fd) == 0 || cant_write(take, fault);
+	ok = syncfs(take->base_fd) == 0 || ha_file_fault(fault, HA_FILE_SYNC, take->path.text);
 	ok = ok && ha_verify_end(take->repository, take->folder, &task, fault);
 	ha_task_stop(&task, SIGKILL, 0);
 	take->backup.verify_us = ha_clock_now().mono_us - task.child.began_us;
@@ -521,16 +521,15 @@ ha_backup_take(const HaBackupServer *server, const HaBackup *parent, bool fresh)
 	take.path = ha_repository_path(repository, "base/%s", take.folder);
 	ok = ha_repository_has_stanza(repository) ? take_with_pgbackrest(&take, &fault) :
 												try_sources(&take, &fault) &&
-			((rename(take.path.text, ha_repository_path(repository, "base/%s", backup->id).text) == 0 &&
-			  ha_files_sync_directory(ha_repository_path(repository, "base").text)) ||
-			 cant_write(&take, &fault));
+			ha_files_rename(take.path.text, ha_repository_path(repository, "base/%s", backup->id).text, &fault) &&
+			ha_files_sync_directory(ha_repository_path(repository, "base").text, &fault);
 	ha_task_stop(&take.flush, SIGKILL, 0);
 	if (take.base_fd >= 0)
 		close(take.base_fd);
 	backup->took_us = ha_clock_now().mono_us - began_us;
 	backup->checked_us = ok ? ha_clock_wall_us() : 0;
 	snprintf(backup->reason, sizeof(backup->reason), "%s", ok ? "" : fault.text);
-	ha_files_warn_unless(ha_files_remove_tree(take.path.text));
+	(void) ha_files_remove_tree(take.path.text, HA_FILE_WARN);
 	enter(&take, ok ? HA_BACKUP_GOOD : HA_BACKUP_FAILED, &fault);
 	if (ok)
 		ha_repository_say(repository, "backup %s is good: %s in %s", backup->id,

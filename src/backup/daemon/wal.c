@@ -33,13 +33,17 @@ typedef struct Fork
 	HaLsn from; /* the first byte that was put aside; 0 = none */
 } Fork;
 
-static bool
-copy_history(const char *from, const char *to, HaTli tli)
+[[nodiscard]] static bool
+copy_history(const char *from, const char *to, HaTli tli, HaFault *fault)
 {
+	HaPath source = ha_path("%s/%08X.history", from, (unsigned) tli);
 	size_t count = 0;
-	char *text = ha_files_read(ha_path("%s/%08X.history", from, (unsigned) tli).text, HISTORY_BYTES_MAX, &count);
-	bool ok = text != NULL && ha_files_write(ha_path("%s/%08X.history", to, (unsigned) tli).text, text, count, 0600);
+	char *text = ha_files_read(source.text, HISTORY_BYTES_MAX, &count);
+	bool ok;
 
+	if (text == NULL)
+		return ha_file_fault(fault, HA_FILE_READ, source.text);
+	ok = ha_files_write(ha_path("%s/%08X.history", to, (unsigned) tli).text, text, count, 0600, fault);
 	free(text);
 	return ok;
 }
@@ -58,27 +62,29 @@ new_aside(const HaRepository *repository)
 }
 
 /* With the history on which its files lie, for ha_repository_look_aside(). */
-static bool
-make_aside(const Fork *fork)
+[[nodiscard]] static bool
+make_aside(const Fork *fork, HaFault *fault)
 {
 	const HaLine *old = fork->wal.line;
 
 	return ha_files_exists(fork->aside.text) ||
-		(ha_files_make_directory(fork->aside.text, 0700) &&
+		(ha_files_make_directory(fork->aside.text, 0700, fault) &&
 		 (old == NULL || old->count == 1 ||
-		  copy_history(fork->wal.path.text, fork->aside.text, old->tli[old->count - 1])));
+		  copy_history(fork->wal.path.text, fork->aside.text, old->tli[old->count - 1], fault)));
 }
 
-static bool
-move_aside(const Fork *fork, HaPath path)
+[[nodiscard]] static bool
+move_aside(const Fork *fork, HaPath path, HaFault *fault)
 {
-	return make_aside(fork) &&
-		(rename(path.text, ha_path("%s%s", fork->aside.text, strrchr(path.text, '/')).text) == 0 || errno == ENOENT);
+	HaPath to = ha_path("%s%s", fork->aside.text, strrchr(path.text, '/'));
+
+	return make_aside(fork, fault) &&
+		(rename(path.text, to.text) == 0 || errno == ENOENT || ha_file_fault_rename(fault, path.text, to.text));
 }
 
 /* pg_receivewal goes on at the beginning of a partial file, so the whole one goes last. */
-static bool
-cut(Fork *fork, HaWalFile file, HaLsn end)
+[[nodiscard]] static bool
+cut(Fork *fork, HaWalFile file, HaLsn end, HaFault *fault)
 {
 	uint32_t size = fork->repository->segment_bytes;
 	uint32_t kept = end > file.start ? (uint32_t) (end - file.start) : 0;
@@ -87,22 +93,23 @@ cut(Fork *fork, HaWalFile file, HaLsn end)
 	if (kept == 0 && !file.partial)
 	{
 		fork->from = file.start;
-		return move_aside(fork, path);
+		return move_aside(fork, path, fault);
 	}
 	if (!ha_wal_folder_read(&fork->wal, &file, fork->bytes))
-		return errno == ENOENT;
+		return errno == ENOENT || ha_file_fault(fault, HA_FILE_READ, path.text);
 	if (file.partial && ha_wal_reader_written(fork->bytes, size) <= kept)
-		return kept > 0 || unlink(path.text) == 0;
+		return kept > 0 || unlink(path.text) == 0 || ha_file_fault(fault, HA_FILE_REMOVE, path.text);
 	fork->from = file.start + kept;
 	if (kept == 0)
-		return move_aside(fork, path);
-	if (!make_aside(fork) ||
-		!ha_files_write(ha_path("%s%s", fork->aside.text, strrchr(path.text, '/')).text, fork->bytes, size, 0600))
+		return move_aside(fork, path, fault);
+	if (!make_aside(fork, fault) ||
+		!ha_files_write(ha_path("%s%s", fork->aside.text, strrchr(path.text, '/')).text, fork->bytes, size, 0600,
+						fault))
 		return false;
 	memset(fork->bytes + kept, 0, size - kept);
 	return ha_files_write(ha_wal_folder_path(&fork->wal, (HaWalFile){file.start, file.tli, true, 0}).text, fork->bytes,
-						  size, 0600) &&
-		(file.partial || unlink(path.text) == 0);
+						  size, 0600, fault) &&
+		(file.partial || unlink(path.text) == 0 || ha_file_fault(fault, HA_FILE_REMOVE, path.text));
 }
 
 /* Where the new line leaves a timeline that we have; 0 also for another one of the same number. */
@@ -119,8 +126,8 @@ end_of(const Fork *fork, HaTli tli)
 	return ha_windows_end_of(fork->line, tli);
 }
 
-static bool
-put_aside(Fork *fork)
+[[nodiscard]] static bool
+put_aside(Fork *fork, HaFault *fault)
 {
 	const HaLine *old = fork->wal.line;
 	bool descends = old != NULL && fork->other_from == 0 && ha_windows_descends(fork->line, old);
@@ -134,14 +141,14 @@ put_aside(Fork *fork)
 
 		if (file.start + fork->repository->segment_bytes > end &&
 			!(descends && end == ha_windows_end_of(old, file.tli)))
-			ok = cut(fork, file, end);
+			ok = cut(fork, file, end, fault);
 	}
 	for (uint32_t i = old != NULL && !descends ? old->count : 0; ok && i-- > 0;)
 	{
 		if (end_of(fork, old->tli[i]) == 0)
-			ok = move_aside(fork, ha_path("%s/%08X.history", fork->wal.path.text, (unsigned) old->tli[i]));
+			ok = move_aside(fork, ha_path("%s/%08X.history", fork->wal.path.text, (unsigned) old->tli[i]), fault);
 	}
-	return ok && ha_files_sync_directory(fork->wal.path.text);
+	return ok && ha_files_sync_directory(fork->wal.path.text, fault);
 }
 
 /* Each history is kept twice, so that a damaged one is not taken for that of another line. */
@@ -156,18 +163,19 @@ open_mended(Fork *fork, HaFault *fault)
 		return false;
 	tli = fork->wal.line->tli[fork->wal.line->count - 1];
 	if (!ha_windows_descends(fork->line, fork->wal.line) && ha_wal_folder_read_line(notes.text, tli, &second) &&
-		ha_windows_descends(fork->line, &second) && copy_history(notes.text, fork->wal.path.text, tli))
+		ha_windows_descends(fork->line, &second) &&
+		copy_history(notes.text, fork->wal.path.text, tli, HA_FAULT_IGNORED))
 		*fork->wal.line = second;
 	return true;
 }
 
-static bool
-write_history(const Fork *fork, HaTli tli, const char *history)
+[[nodiscard]] static bool
+write_history(const Fork *fork, HaTli tli, const char *history, HaFault *fault)
 {
 	return tli == 1 ||
 		(ha_files_write(ha_repository_path(fork->repository, "notes/%08X.history", (unsigned) tli).text, history,
-						strlen(history), 0600) &&
-		 copy_history(ha_repository_path(fork->repository, "notes").text, fork->wal.path.text, tli));
+						strlen(history), 0600, fault) &&
+		 copy_history(ha_repository_path(fork->repository, "notes").text, fork->wal.path.text, tli, fault));
 }
 
 static bool
@@ -253,8 +261,8 @@ follow(const HaBackupServer *server, HaBackupMember leader, const HaLine *line, 
 	if (ok &&
 		(fork.wal.line == NULL || fork.other_from != 0 || fork.wal.line->count != line->count ||
 		 !ha_windows_descends(line, fork.wal.line)))
-		ok = (fork.bytes != NULL && put_aside(&fork) && write_history(&fork, tli, history)) ||
-			ha_fault(fault, NULL, "could not write \"%s\": %s", fork.wal.path.text, strerror(errno));
+		ok = (fork.bytes != NULL || ha_fault(fault, NULL, "out of memory")) && put_aside(&fork, fault) &&
+			write_history(&fork, tli, history, fault);
 	if (fork.from != 0)
 		ha_repository_say(repository,
 						  "WAL from " HA_LSN_FORMAT " onward is no longer part of the cluster's history; moved it "
@@ -329,9 +337,9 @@ skip_hole(const HaWalFolder *wal, HaLsn from, HaLsn to, HaFault *fault)
 									 (HaWalFile){to, ha_windows_tli_at(wal->line, to + wal->files.segment_bytes - 1),
 												 true, 0});
 
-	if (!ha_files_write(ha_repository_path(wal->repository, "notes/lost-%016" PRIX64, to).text, "", 0, 0600) ||
-		!ha_files_write(path.text, "", 0, 0600))
-		return ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+	if (!ha_files_write(ha_repository_path(wal->repository, "notes/lost-%016" PRIX64, to).text, "", 0, 0600, fault) ||
+		!ha_files_write(path.text, "", 0, 0600, fault))
+		return false;
 	ha_repository_say(wal->repository,
 					  "WAL is missing from " HA_LSN_FORMAT " to " HA_LSN_FORMAT ", because the cluster has already "
 					  "removed it; no point between this gap and the next backup can be restored",

@@ -71,6 +71,7 @@ bool
 ha_pgbackrest_prepare(const HaRepository *repository, HaFault *fault)
 {
 	HaPath path = ha_repository_path(repository, "notes/global/pg_control");
+	HaPath made = ha_repository_path(repository, "wal/initdb/global/pg_control");
 	HaPath data = ha_repository_path(repository, "wal/initdb");
 	HaPath program = ha_path("%s/initdb", repository->programs);
 	const char *const argv[] = {program.text, "--no-sync", "-D", data.text, NULL};
@@ -81,17 +82,20 @@ ha_pgbackrest_prepare(const HaRepository *repository, HaFault *fault)
 
 	if (!ha_repository_has_stanza(repository) || ha_files_exists(path.text))
 		return true;
-	ha_files_warn_unless(ha_files_remove_tree(data.text));
-	ha_files_warn_unless(ha_files_make_directory(data.text, 0700));
+	(void) ha_files_remove_tree(data.text, HA_FILE_WARN);
+	(void) ha_files_make_directory(data.text, 0700, HA_FILE_WARN);
 	if (!ha_process_run(&(HaProcessJob){.argv = argv, .limit_us = INITDB_US}, &task.end))
 		return ha_task_succeeded(&task, fault);
-	control = ha_files_read(ha_path("%s/global/pg_control", data.text).text, CONTROL_BYTES, &count);
-	ok = (control != NULL && count == CONTROL_BYTES && set_system_id(control, repository->system_id) &&
-		  ha_files_make_directory(ha_repository_path(repository, "notes/global").text, 0700) &&
-		  ha_files_write(path.text, control, count, 0600)) ||
-		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+	control = ha_files_read(made.text, CONTROL_BYTES, &count);
+	if (control == NULL)
+		ok = ha_file_fault(fault, HA_FILE_READ, made.text);
+	else if (count != CONTROL_BYTES || !set_system_id(control, repository->system_id))
+		ok = ha_fault(fault, NULL, "\"%s\" is missing or damaged", made.text);
+	else
+		ok = ha_files_make_directory(ha_repository_path(repository, "notes/global").text, 0700, fault) &&
+			ha_files_write(path.text, control, count, 0600, fault);
 	free(control);
-	ha_files_warn_unless(ha_files_remove_tree(data.text));
+	(void) ha_files_remove_tree(data.text, HA_FILE_WARN);
 	return ok;
 }
 
@@ -122,8 +126,8 @@ identify(HaRepository *repository, const json_t *info, const char *programs, HaF
 		*fault = (HaFault){.text = ""};
 		return ha_repository_begin(repository, fault);
 	}
-	ha_files_warn_unless(ha_files_remove_tree(ha_repository_path(repository, "notes").text));
-	ha_files_warn_unless(ha_files_remove_tree(ha_repository_path(repository, "wal").text));
+	(void) ha_files_remove_tree(ha_repository_path(repository, "notes").text, HA_FILE_WARN);
+	(void) ha_files_remove_tree(ha_repository_path(repository, "wal").text, HA_FILE_WARN);
 	return false;
 }
 

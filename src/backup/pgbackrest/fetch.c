@@ -86,7 +86,7 @@ ha_pgbackrest_fetch(const HaRepository *repository, const char *name, size_t *co
 		return NULL;
 	request.path = ha_path("%s/%s", scratch.path.text, name);
 	if (run_archive_get(&request, fault) && (bytes = ha_files_read(request.path.text, FILE_BYTES_MAX, count)) == NULL)
-		ha_fault(fault, NULL, "could not read \"%s\": %s", request.path.text, strerror(errno));
+		ha_file_fault(fault, HA_FILE_READ, request.path.text);
 	ha_scratch_remove(&scratch);
 	return bytes;
 }
@@ -196,7 +196,7 @@ read_file(const char *path, uint8_t *bytes, size_t size, HaFault *fault)
 	while (fd >= 0 && used < size && (got = read(fd, bytes + used, size - used)) > 0)
 		used += (size_t) got;
 	if (got < 0)
-		ha_fault(fault, NULL, "could not read \"%s\": %s", path, strerror(errno));
+		ha_file_fault(fault, HA_FILE_READ, path);
 	if (fd >= 0)
 		close(fd);
 	memset(bytes + used, 0, size - used);

@@ -38,7 +38,7 @@ remove_abandoned(const HaRepository *repository)
 		if (fd < 0)
 			continue;
 		if (flock(fd, LOCK_EX | LOCK_NB) == 0)
-			ha_files_warn_unless(ha_files_remove_tree(path.text));
+			(void) ha_files_remove_tree(path.text, HA_FILE_WARN);
 		close(fd);
 	}
 	if (dir != NULL)
@@ -77,7 +77,7 @@ run_cleaner(const char *path, int lifeline)
 	{
 		ha_process_close_from(STDOUT_FILENO);
 		if (read(STDIN_FILENO, &byte, 1) == 0)
-			ha_files_warn_unless(ha_files_remove_tree(path));
+			(void) ha_files_remove_tree(path, HA_FILE_WARN);
 	}
 	_exit(0);
 }
@@ -108,7 +108,7 @@ ha_scratch_remove(HaScratch *scratch)
 {
 	if (scratch->path.text[0] == '\0')
 		return;
-	ha_files_warn_unless(ha_files_remove_tree(scratch->path.text));
+	(void) ha_files_remove_tree(scratch->path.text, HA_FILE_WARN);
 	if (scratch->cleaner > 0 && kill(scratch->cleaner, SIGKILL) == 0)
 		(void) waitpid(scratch->cleaner, NULL, 0);
 	if (scratch->lifeline >= 0)

@@ -80,11 +80,13 @@ ha_pgbackrest_check_version(const HaArchivePush *push, const char *programs, int
 	bool ok;
 
 	if (mkdtemp(scratch.text) == NULL)
-		return ha_fault(fault, "set TMPDIR to a directory that this user can write to", "could not create \"%s\": %s",
-						scratch.text, strerror(errno));
+	{
+		ha_file_fault(fault, HA_FILE_CREATE_DIRECTORY, scratch.text);
+		return ha_fault_hint(fault, "set TMPDIR to a directory that this user can write to");
+	}
 	ok = make_scratch_server(programs, ha_path("%s/data", scratch.text).text, fault) &&
 		create_scratch_stanza(push, scratch.text, major, fault);
-	ha_files_warn_unless(ha_files_remove_tree(scratch.text));
+	(void) ha_files_remove_tree(scratch.text, HA_FILE_WARN);
 	return ok;
 }
 
@@ -131,7 +133,7 @@ write_config(const char *path, const char *text, size_t length)
 	FILE *file;
 	bool ok;
 
-	if (ha_files_edit(path, text, length))
+	if (ha_files_edit(path, text, length, HA_FAULT_IGNORED))
 		return true;
 	file = errno == EACCES || errno == EPERM ? fopen(path, "r+e") : NULL;
 	if (file == NULL)

@@ -34,8 +34,7 @@ write_history(const HaRepository *repository, HaTli tli, const char *text, HaFau
 	bool same = old != NULL && strcmp(old, text) == 0;
 
 	free(old);
-	return same || ha_files_write(path.text, text, strlen(text), 0600) ||
-		ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno));
+	return same || ha_files_write(path.text, text, strlen(text), 0600, fault);
 }
 
 /* Do the "segments" or the "histories" of a listing include that timeline? */
@@ -60,15 +59,19 @@ fetch_history(const HaRepository *repository, const json_t *listing, HaTli tli, 
 {
 	HaPath path = history_path(repository, tli);
 	size_t count = 0;
+	HaFault unwritten;
 	char *text;
 	bool ok;
 
 	if (ha_files_exists(path.text) || !lists(listing, "histories", tli))
 		return true;
 	text = ha_pgbackrest_fetch(repository, strrchr(path.text, '/') + 1, &count, fault);
-	ok = text != NULL &&
-		(count == 0 || ha_files_write(path.text, text, count, 0600) || ha_files_exists(path.text) ||
-		 ha_fault(fault, NULL, "could not write \"%s\": %s", path.text, strerror(errno)));
+	ok = text != NULL;
+	if (ok && count > 0 && !ha_files_write(path.text, text, count, 0600, &unwritten) && !ha_files_exists(path.text))
+	{
+		*fault = unwritten;
+		ok = false;
+	}
 	free(text);
 	return ok;
 }

@@ -119,7 +119,7 @@ lend(const char *name, const bytea *content)
 	ha_files_discard(lent);
 	snprintf(lent, sizeof(lent), HA_MISSING_WAL_FILE "%s", name);
 	(void) MakePGDirectory(HA_MISSING_WAL_FOLDER);
-	if (!ha_files_write(lent, VARDATA_ANY(content), VARSIZE_ANY_EXHDR(content), pg_file_create_mode))
+	if (!ha_files_write(lent, VARDATA_ANY(content), VARSIZE_ANY_EXHDR(content), pg_file_create_mode, HA_FAULT_IGNORED))
 		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write \"%s\": %m", lent)));
 }
 
@@ -150,7 +150,8 @@ ha_api_take_wal(PG_FUNCTION_ARGS)
 		lend(name, content);
 		PG_RETURN_VOID();
 	}
-	if (!ha_files_write(temporary, VARDATA_ANY(content), VARSIZE_ANY_EXHDR(content), pg_file_create_mode))
+	if (!ha_files_write(temporary, VARDATA_ANY(content), VARSIZE_ANY_EXHDR(content), pg_file_create_mode,
+						HA_FAULT_IGNORED))
 		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write \"%s\": %m", temporary)));
 	durable_rename(temporary, psprintf(XLOGDIR "/%s", name), ERROR);
 	XLogArchiveForceDone(name);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cli/commands.h"
+#include "common/file_fault.h"
 #include "manager/machine.h"
 #include "upgrade/major/check.h"
 #include "common/signals.h"
@@ -30,8 +31,11 @@ is_trusted(const char *path, HaFault *fault)
 	struct stat about;
 
 	if (stat(path, &about) != 0)
-		return ha_fault(fault, "install the new version's server and client programs in the same path on every node",
-						"could not access \"%s\": %s", path, strerror(errno));
+	{
+		ha_file_fault(fault, HA_FILE_ACCESS, path);
+		return ha_fault_hint(fault,
+							 "install the new version's server and client programs in the same path on every node");
+	}
 	return ((about.st_uid == 0 || about.st_uid == geteuid()) && (about.st_mode & S_IWOTH) == 0) ||
 		ha_fault(fault, "let root or the server's user own it, and take the right to write from others",
 				 "another account can change \"%s\"", path);

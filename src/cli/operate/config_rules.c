@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "cli/json_output.h"
+#include "common/file_fault.h"
 #include "operate/rules_change.h"
 #include "common/pure/bom.h"
 #include "pgtools/member_query.h"
@@ -73,8 +74,7 @@ ha_config_rules_read(HaAuthFileKind kind, const char *path, char changes[HA_LEDG
 	static char text[FILE_SIZE + 1];
 	FILE *stream = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
 	size_t length = stream != NULL ? fread(text, 1, FILE_SIZE, stream) : 0;
-	bool ok = (stream != NULL && !ferror(stream)) ||
-		ha_fault(fault, NULL, "could not read \"%s\": %s", path, strerror(errno));
+	bool ok = (stream != NULL && !ferror(stream)) || ha_file_fault(fault, HA_FILE_READ, path);
 
 	if (stream != NULL && stream != stdin)
 		(void) fclose(stream);

@@ -209,8 +209,7 @@ change_state(HaReach *reach, bool led, HaFault *fault)
 		return ha_local_store_fault(&local, error, fault);
 	hard = store.hard;
 	ok = change(&hard.config, &moved, fault) && (led || note_moves(&local, &hard.config, moved, fault)) &&
-		(led || ha_moved_add(local.state, &hard, moved) ||
-		 ha_fault(fault, NULL, "could not write to \"%s\": %s", local.state, strerror(errno))) &&
+		(led || ha_moved_add(local.state, &hard, moved, fault)) &&
 		(ha_seal_make(&reach->contact.key, &hard.config) ||
 		 ha_fault(fault, NULL, "could not sign the cluster configuration: OpenSSL failed")) &&
 		ha_settings_move_address(&local, self, ha_config_member(&hard.config, hard.id), ha_command_teller(), fault);

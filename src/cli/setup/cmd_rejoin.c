@@ -87,7 +87,7 @@ drop_lock_file(const char *data)
 
 	ha_pgdata_postmaster(data, &postmaster);
 	if (postmaster.pid == getpid())
-		ha_files_warn_unless(ha_files_remove(data, "postmaster.pid"));
+		(void) ha_files_remove(data, "postmaster.pid", HA_FILE_WARN);
 }
 
 static HaExit
@@ -105,7 +105,7 @@ become_server(const char *data, char **argv)
 	fflush(NULL);
 	ha_process_before_exec(true);
 	execv(argv[0], argv);
-	ha_fault(&fault, NULL, "could not execute \"%s\": %s", argv[0], strerror(errno));
+	ha_file_fault(&fault, HA_FILE_EXECUTE, argv[0]);
 	log_fault("FATAL", &fault);
 	return HA_EXIT_FAILED;
 }

@@ -163,11 +163,10 @@ become_owner(Options *options, HaFault *fault)
 	if (options->join == NULL && !ha_files_exists(HA_WITNESS_HOME))
 		return ha_fault(fault, NULL, "--through and --key are required");
 	ha_program_choose_user(&unit, HA_WITNESS_HOME, "postgres");
-	if (geteuid() == 0 ? !ha_program_make_directory(&unit, HA_WITNESS_HOME, fault) :
-						 !ha_files_is_directory(HA_WITNESS_HOME) && !ha_files_make_directory(HA_WITNESS_HOME, 0700) &&
-				!ha_fault(fault, "run the command as root, or specify a state directory with --data",
-						  "could not create directory \"%s\": %s", HA_WITNESS_HOME, strerror(errno)))
+	if (geteuid() == 0 && !ha_program_make_directory(&unit, HA_WITNESS_HOME, fault))
 		return false;
+	if (!ha_files_is_directory(HA_WITNESS_HOME) && !ha_files_make_directory(HA_WITNESS_HOME, 0700, fault))
+		return ha_fault_hint(fault, "run the command as root, or specify a state directory with --data");
 	options->read = places.key != NULL ? &key : NULL;
 	return ha_reach_become_with_key(&places, &key, fault);
 }

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/prompt.h"
+#include "common/file_fault.h"
 #include "common/path.h"
 #include "common/pure/bom.h"
 #include "common/secret.h"
@@ -53,9 +54,9 @@ ha_channel_input_file(HaChannelFile *file, const char *path, HaFault *fault)
 	bool ok;
 
 	if (stream == NULL)
-		return ha_fault(fault, NULL, "could not read \"%s\": %s", path, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_READ, path);
 	file->length = fread(file->bytes, 1, sizeof(file->bytes), stream);
-	ok = !ferror(stream) || ha_fault(fault, NULL, "could not read \"%s\": %s", path, strerror(errno));
+	ok = !ferror(stream) || ha_file_fault(fault, HA_FILE_READ, path);
 	if (stream != stdin)
 		(void) fclose(stream);
 	return ok && (file->length <= HA_CHANNEL_FILE_MAX || ha_fault(fault, NULL, "\"%s\" is too long", path));

@@ -164,11 +164,8 @@ prepare_service(HaFault *fault)
 	bool ok;
 
 	order.key_file = SERVICE_KEY ".given";
-	ok = (ha_files_write(order.key_file, key_text, key_bytes, 0600) ||
-		  ha_fault(fault, NULL, "could not write \"%s\": %s", order.key_file, strerror(errno))) &&
-		ha_backup_check(&order, ha_command_teller(), fault) &&
-		(rename(order.key_file, SERVICE_KEY) == 0 ||
-		 ha_fault(fault, NULL, "could not write \"" SERVICE_KEY "\": %s", strerror(errno)));
+	ok = ha_files_write(order.key_file, key_text, key_bytes, 0600, fault) &&
+		ha_backup_check(&order, ha_command_teller(), fault) && ha_files_rename(order.key_file, SERVICE_KEY, fault);
 	ha_files_discard(order.key_file);
 	return ok;
 }

@@ -199,8 +199,15 @@ static bool
 keep(const json_t *result, const char *path)
 {
 	char *text = json_dumps(result, JSON_INDENT(1));
-	bool ok = text != NULL && ha_files_write(path, text, strlen(text), 0600);
+	HaFault fault;
+	bool ok;
 
+	if (text == NULL)
+		ok = ha_fault(&fault, NULL, "out of memory");
+	else
+		ok = ha_files_write(path, text, strlen(text), 0600, &fault);
+	if (!ok)
+		ha_command_say("%s", fault.text);
 	free(text);
 	return ok;
 }
@@ -361,10 +368,7 @@ conclude(json_t *result, const json_t *baseline, bool whole)
 		print_result(result, best, whole);
 	else if (json_dumpf(result, stdout, JSON_INDENT(1) | JSON_REAL_PRECISION(6)) == 0)
 		printf("\n");
-	if (given.output == NULL || !whole || keep(result, given.output))
-		return whole;
-	ha_command_say("could not write \"%s\": %s", given.output, strerror(errno));
-	return false;
+	return whole && (given.output == NULL || keep(result, given.output));
 }
 
 static HaExit
@@ -392,6 +396,16 @@ run(json_t *result, const json_t *baseline)
 	return valid ? HA_EXIT_OK : HA_EXIT_UNHEALTHY;
 }
 
+/* A file that an option names and that cannot be used is a mistake in the command line. */
+static HaExit
+refuse_file(HaFileOperation operation, const char *path)
+{
+	HaFault fault;
+
+	ha_file_fault(&fault, operation, path);
+	return ha_command_misuse(&command, "%s", fault.text);
+}
+
 int
 ha_cmd_bench(int argc, char **argv)
 {
@@ -409,10 +423,10 @@ ha_cmd_bench(int argc, char **argv)
 	if (load.sysbench && load.script != NULL)
 		return ha_command_misuse(&command, "--script and --sysbench cannot be used together");
 	if (load.script != NULL && access(load.script, R_OK) != 0)
-		return ha_command_misuse(&command, "could not read \"%s\": %s", load.script, strerror(errno));
+		return refuse_file(HA_FILE_READ, load.script);
 	folder = ha_path("%s", given.output != NULL ? given.output : "");
 	if (given.output != NULL && access(dirname(folder.text), W_OK) != 0)
-		return ha_command_misuse(&command, "could not write \"%s\": %s", given.output, strerror(errno));
+		return refuse_file(HA_FILE_WRITE, given.output);
 	if (given.output != NULL && ha_files_is_directory(given.output))
 		return ha_command_misuse(&command, "\"%s\" is a directory", given.output);
 	if (given.output != NULL && holds_something_else(given.output))

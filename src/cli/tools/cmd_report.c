@@ -91,7 +91,7 @@ keep_unsent(const char *answer)
 {
 	HaPath path = ha_path("%s.unsent", given.output != NULL ? given.output : "");
 
-	if (given.output != NULL && ha_files_write(path.text, answer, strlen(answer), 0600))
+	if (given.output != NULL && ha_files_write(path.text, answer, strlen(answer), 0600, HA_FAULT_IGNORED))
 		ha_command_say("the unsent report was saved in \"%s\"", path.text);
 	return false;
 }
@@ -110,11 +110,10 @@ deliver(const json_t *all, HaFault *fault)
 		 ha_report_send(given.send, brief, strcmp(given.language, "zh") == 0,
 						ha_path("report.%s", given.format[0] == 'm' ? "md" : given.format).text, answer, fault) ||
 		 keep_unsent(answer));
-	if (ok &&
-		(given.output != NULL ? !ha_files_write(given.output, answer, strlen(answer), 0600) :
-								given.send == NULL && (fputs(answer, stdout) < 0 || fflush(stdout) != 0)))
-		ok = ha_fault(fault, NULL, "could not write the report to %s: %s",
-					  given.output != NULL ? given.output : "standard output", strerror(errno));
+	if (ok && given.output != NULL)
+		ok = ha_files_write(given.output, answer, strlen(answer), 0600, fault);
+	else if (ok && given.send == NULL && (fputs(answer, stdout) < 0 || fflush(stdout) != 0))
+		ok = ha_fault(fault, NULL, "could not write the report to standard output: %s", strerror(errno));
 	json_decref(brief);
 	return ok;
 }

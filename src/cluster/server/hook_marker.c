@@ -57,7 +57,7 @@ ha_hook_marker_create(void)
 	tried = true;
 	ha_guc_state_path(NULL, directory);
 	fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, S_IRUSR | S_IWUSR);
-	if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) != 0 || !ha_files_sync_directory(directory))
+	if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) != 0 || !ha_files_sync_directory(directory, HA_FAULT_IGNORED))
 		ereport(WARNING, errmsg("pg_haops: could not create \"%s\": %m", path),
 				errdetail("pg_haops.on_demote may not run after a power failure."));
 }

@@ -32,7 +32,7 @@ ha_planned_stop_carry_out(const char *argument)
 	if (strcmp(argument, "check") == 0)
 		return;
 	ha_guc_state_path(HA_LOCAL_RESUME, path);
-	if (strcmp(argument, "stop and resume") == 0 && !ha_files_write(path, "", 0, 0600))
+	if (strcmp(argument, "stop and resume") == 0 && !ha_files_write(path, "", 0, 0600, HA_FAULT_IGNORED))
 		ereport(ERROR, errcode_for_file_access(), errmsg("could not write \"%s\": %m", path));
 	ereport(LOG, errmsg("pg_haops: the whole cluster is being stopped, by a command from %s", MyProcPort->remote_host));
 	on_proc_exit(stop_server, 0);

@@ -140,7 +140,7 @@ become_program(const char *lineage, HaId leader)
 		setenv(PIPE_VARIABLE, "1", 1);
 	ha_process_before_exec(true);
 	execv(program, command);
-	write_stderr("pg_haops: could not execute \"%s\": %s\n", program, strerror(errno));
+	write_stderr("pg_haops: could not execute \"%s\": %m\n", program);
 }
 
 /* ---- The wish ---- */

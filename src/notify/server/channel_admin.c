@@ -82,7 +82,8 @@ write_file(const char *path, const char *hex)
 	pad_unused = false;
 	for (size_t i = 0; i < count; i++)
 		pad[i] = (char) (pad[i] ^ bytes[i]);
-	written = ha_files_make_directory(ha_guc_channel_path(), 0700) && ha_files_write(path, pad, count, 0600);
+	written = ha_files_make_directory(ha_guc_channel_path(), 0700, HA_FAULT_IGNORED) &&
+		ha_files_write(path, pad, count, 0600, HA_FAULT_IGNORED);
 	explicit_bzero(pad, sizeof(pad));
 	if (!written)
 		ereport(ERROR, errcode_for_file_access(), errmsg("could not write file \"%s\": %m", path));
@@ -107,7 +108,7 @@ serve_channel(const char *verb, const char *name, const char *data)
 		write_file(path, data);
 	else if (strcmp(verb, "remove") != 0)
 		ereport(ERROR, errcode(ERRCODE_PROTOCOL_VIOLATION), errmsg("unknown channel request"));
-	else if (!ha_files_remove(ha_guc_channel_path(), file))
+	else if (!ha_files_remove(ha_guc_channel_path(), file, HA_FAULT_IGNORED))
 		ereport(ERROR, errcode_for_file_access(), errmsg("could not remove file \"%s\": %m", path));
 	ereport(LOG, errmsg("pg_haops: channel \"%s\" was %s", name, strcmp(verb, "write") == 0 ? "installed" : "removed"));
 	ha_channel_rescan();

@@ -274,9 +274,13 @@ write_decoded(HaPath path, const char *base64, HaFault *fault)
 	bool ok;
 
 	*strrchr(folder.text, '/') = '\0';
-	ok = (count >= 0 && ha_files_make_directory(folder.text, 0700) &&
-		  ha_files_edit(path.text, bytes, (size_t) count)) ||
-		ha_fault(fault, NULL, "could not write file \"%s\": %s", path.text, strerror(errno));
+	if (bytes == NULL)
+		ok = ha_fault(fault, NULL, "out of memory");
+	else if (count < 0)
+		ok = ha_fault(fault, NULL, "\"%s\" is missing or damaged", path.text);
+	else
+		ok = ha_files_make_directory(folder.text, 0700, fault) &&
+			ha_files_edit(path.text, bytes, (size_t) count, fault);
 	free(bytes);
 	return ok;
 }
@@ -495,10 +499,10 @@ ha_clone_run(const HaClone *clone, HaFault *fault)
 	for (int i = 0; !ok && i < 2 + clone->tablespace_count; i++)
 	{
 		if (was_empty[i])
-			ha_files_warn_unless(ha_files_empty(place_at(clone, i)));
+			(void) ha_files_empty(place_at(clone, i), HA_FILE_WARN);
 	}
 	if (!ok && !existed)
-		ha_files_warn_unless(ha_files_remove_tree(clone->target));
+		(void) ha_files_remove_tree(clone->target, HA_FILE_WARN);
 	return ok;
 }
 
@@ -508,8 +512,8 @@ ha_clone_remove(const HaClone *clone, bool existed)
 	for (int i = 0; i < 2 + clone->tablespace_count; i++)
 	{
 		if (place_at(clone, i) != NULL)
-			ha_files_warn_unless(ha_files_empty(place_at(clone, i)));
+			(void) ha_files_empty(place_at(clone, i), HA_FILE_WARN);
 	}
 	if (!existed)
-		ha_files_warn_unless(ha_files_remove_tree(clone->target));
+		(void) ha_files_remove_tree(clone->target, HA_FILE_WARN);
 }

@@ -16,12 +16,6 @@
 
 bool (*ha_clone_restore_backup)(const HaClone *clone, const HaStatus *leader, HaLsn *last_lsn, HaFault *fault);
 
-static bool
-cannot_write(const char *path, HaFault *fault)
-{
-	return ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
-}
-
 /* A segment that the leader has removed stays as the repository had it. What lies beyond `flushed` may be torn. */
 static bool
 fetch_segment(const HaClone *clone, HaTli tli, HaLsn start, uint32_t size, HaLsn flushed, HaFault *fault)
@@ -35,7 +29,7 @@ fetch_segment(const HaClone *clone, HaTli tli, HaLsn start, uint32_t size, HaLsn
 	return ha_member_copy_file(&login, ha_path("pg_wal/%s", name).text, size, path.text, fault) &&
 		(flushed - start >= size ||
 		 (truncate(path.text, (off_t) (flushed - start)) == 0 && truncate(path.text, size) == 0) ||
-		 cannot_write(path.text, fault));
+		 ha_file_fault(fault, HA_FILE_WRITE, path.text));
 }
 
 static bool
@@ -121,10 +115,11 @@ note_in_label(const HaClone *clone, HaLsn lsn, HaFault *fault)
 	char *label = ha_files_read(path.text, PATH_MAX / 2, NULL);
 	HaPath text = ha_path("%s" HA_CLONE_LABEL_LINE ": " HA_LSN_FORMAT "\n", label != NULL ? label : "",
 						  HA_LSN_ARGS(lsn));
-	bool ok = label != NULL && ha_files_write(path.text, text.text, strlen(text.text), 0600);
+	bool ok = (label != NULL || ha_file_fault(fault, HA_FILE_READ, path.text)) &&
+		ha_files_write(path.text, text.text, strlen(text.text), 0600, fault);
 
 	free(label);
-	return ok || cannot_write(path.text, fault);
+	return ok;
 }
 
 bool

@@ -23,13 +23,7 @@
 #define WAL_NAME_DIGITS 24
 
 /* Is called for each place: `link` is what leads there, `place` where it lies. */
-typedef bool (*Act)(const char *link, const char *place, void *self);
-
-static bool
-failed(const char *path, HaFault *fault)
-{
-	return ha_fault(fault, NULL, "could not replace the contents of \"%s\": %s", path, strerror(errno));
-}
+typedef bool (*Act)(const char *link, const char *place, void *self, HaFault *fault);
 
 /* Without the folder of a copy that has not come in yet. */
 static bool
@@ -51,23 +45,32 @@ read_place(const char *link, char place[PATH_MAX])
 	return true;
 }
 
+[[nodiscard]] static bool
+visit(const char *link, Act act, void *self, HaFault *fault)
+{
+	char place[PATH_MAX];
+
+	if ((read_place(link, place) || ha_file_fault(fault, HA_FILE_ACCESS, link)) && act(link, place, self, fault))
+		return true;
+	return ha_fault_prefix(fault, "could not replace the contents of \"%s\": ", link);
+}
+
 static bool
 for_each(const char *directory, Act act, void *self, HaFault *fault)
 {
 	char path[PATH_MAX];
 	char link[PATH_MAX];
-	char place[PATH_MAX];
 	DIR *dir;
 	struct dirent *entry;
 	bool ok = true;
 
 	if (ha_files_path(path, directory, WAL) && ha_files_is_apart(path))
-		ok = (read_place(path, place) && act(path, place, self)) || failed(path, fault);
+		ok = visit(path, act, self, fault);
 	dir = ok && ha_files_path(path, directory, SPACES) ? opendir(path) : NULL;
 	while (ok && dir != NULL && (entry = readdir(dir)) != NULL)
 	{
 		if (entry->d_name[0] != '.' && ha_files_path(link, path, entry->d_name) && ha_files_is_apart(link))
-			ok = (read_place(link, place) && act(link, place, self)) || failed(link, fault);
+			ok = visit(link, act, self, fault);
 	}
 	if (dir != NULL)
 		closedir(dir);
@@ -100,7 +103,7 @@ count_versions(const char *place)
 }
 
 static bool
-find_shared(const char *link, const char *place, void *shared)
+find_shared(const char *link, const char *place, void *shared, HaFault *)
 {
 	if (!is_wal(link) && count_versions(place) > 1)
 		snprintf(shared, PATH_MAX, "%s", place);
@@ -121,7 +124,7 @@ ha_places_are_own(const char *directory, HaFault *fault)
 }
 
 static bool
-find_blank(const char *link, const char *place, void *blank)
+find_blank(const char *link, const char *place, void *blank, HaFault *)
 {
 	char new[PATH_MAX];
 
@@ -143,15 +146,15 @@ ha_places_are_there(const char *directory, HaFault *fault)
 				  "the tablespace in \"%s\" is missing", blank));
 }
 
-static bool
-drop_if_new(const char *link, const char *place, void *since)
+[[nodiscard]] static bool
+drop_if_new(const char *link, const char *place, void *since, HaFault *fault)
 {
 	char blank[PATH_MAX] = "";
 	struct stat about;
 
-	find_blank(link, place, blank);
+	find_blank(link, place, blank, fault);
 	return blank[0] == '\0' || lstat(link, &about) != 0 || about.st_mtime < *(const time_t *) since ||
-		unlink(link) == 0;
+		unlink(link) == 0 || ha_file_fault(fault, HA_FILE_REMOVE, link);
 }
 
 void
@@ -160,8 +163,8 @@ ha_places_drop_new(const char *directory, time_t since)
 	(void) for_each(directory, drop_if_new, &since, HA_FAULT_IGNORED);
 }
 
-static bool
-drop_if_unlisted(const char *link, const char *place, void *self)
+[[nodiscard]] static bool
+drop_if_unlisted(const char *link, const char *place, void *self, HaFault *fault)
 {
 	const HaClone *clone = self;
 	time_t ever = 0;
@@ -171,7 +174,7 @@ drop_if_unlisted(const char *link, const char *place, void *self)
 		if (strtoul(strrchr(link, '/') + 1, NULL, 10) == clone->tablespace[i].oid)
 			return true;
 	}
-	return drop_if_new(link, place, &ever);
+	return drop_if_new(link, place, &ever, fault);
 }
 
 bool
@@ -201,15 +204,18 @@ append_escaped(char *text, size_t size, const char *path)
 	text[used] = '\0';
 }
 
-static bool
-map_wal(const char *link, const char *place, void *self)
+[[nodiscard]] static bool
+map_wal(const char *link, const char *place, void *self, HaFault *fault)
 {
 	HaClone *clone = self;
 	char path[PATH_MAX];
 
 	if (!is_wal(link) || clone->wal != NULL)
 		return true;
-	return ha_files_path(path, place, NEW) && (clone->wal = strdup(path)) != NULL;
+	if (!ha_files_path(path, place, NEW))
+		return ha_file_fault(fault, HA_FILE_ACCESS, place);
+	clone->wal = strdup(path);
+	return clone->wal != NULL || ha_fault(fault, NULL, "out of memory");
 }
 
 typedef struct Mapping
@@ -222,7 +228,7 @@ typedef struct Mapping
 } Mapping;
 
 static bool
-find_by_oid(const char *link, const char *place, void *self)
+find_by_oid(const char *link, const char *place, void *self, HaFault *)
 {
 	Mapping *mapping = self;
 
@@ -232,7 +238,7 @@ find_by_oid(const char *link, const char *place, void *self)
 }
 
 static bool
-find_by_place(const char *link, const char *place, void *self)
+find_by_place(const char *link, const char *place, void *self, HaFault *)
 {
 	Mapping *mapping = self;
 
@@ -266,7 +272,7 @@ map_tablespace(const char *data, const char *work, HaClone *clone, const HaClone
 	equals = strlen(text);
 	strncat(text, "=", 2);
 	if (!ha_files_path(new, mapping.place, NEW))
-		return failed(mapping.place, fault);
+		return ha_file_fault(fault, HA_FILE_ACCESS, mapping.place);
 	append_escaped(text, sizeof(text), new);
 	for (int i = 0; i < clone->mapping_count; i++)
 		mapping.own = mapping.own && strcmp(strrchr(clone->mapping[i], '='), text + equals) != 0;
@@ -284,8 +290,11 @@ map_tablespace(const char *data, const char *work, HaClone *clone, const HaClone
 		return false;
 
 	/* A copy that was cut off has left no link to it: pg_basebackup makes those last. */
-	if (!ha_files_remove_tree(new) || (clone->mapping[clone->mapping_count] = strdup(text)) == NULL)
-		return failed(new, fault);
+	if (!ha_files_remove_tree(new, fault))
+		return false;
+	clone->mapping[clone->mapping_count] = strdup(text);
+	if (clone->mapping[clone->mapping_count] == NULL)
+		return ha_fault(fault, NULL, "out of memory");
 	clone->mapping_count++;
 	return true;
 }
@@ -334,33 +343,31 @@ belongs(const char *link, const char *name)
 	return own;
 }
 
-static bool
-move_all(const char *link, const char *from, const char *to)
+[[nodiscard]] static bool
+move_all(const char *link, const char *from, const char *to, HaFault *fault)
 {
-	char source[PATH_MAX];
-	char target[PATH_MAX];
 	DIR *dir = opendir(from);
 	struct dirent *entry;
-	bool ok = dir != NULL;
+	bool ok = dir != NULL || ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, from);
 
 	while (ok && (entry = readdir(dir)) != NULL)
 	{
 		if (belongs(link, entry->d_name))
-			ok = ha_files_path(source, from, entry->d_name) && ha_files_path(target, to, entry->d_name) &&
-				rename(source, target) == 0;
+			ok = ha_files_rename(ha_path("%s/%s", from, entry->d_name).text, ha_path("%s/%s", to, entry->d_name).text,
+								 fault);
 	}
 	if (dir != NULL)
 		closedir(dir);
-	return ok && ha_files_sync_directory(from) && ha_files_sync_directory(to);
+	return ok && ha_files_sync_directory(from, fault) && ha_files_sync_directory(to, fault);
 }
 
-static bool
-out(const char *link, const char *place, void *self)
+[[nodiscard]] static bool
+out(const char *link, const char *place, void *self, HaFault *fault)
 {
-	char old[PATH_MAX];
+	HaPath old = ha_path("%s/" OLD, place);
 
 	(void) self;
-	return ha_files_path(old, place, OLD) && ha_files_make_directory(old, 0700) && move_all(link, place, old);
+	return ha_files_make_directory(old.text, 0700, fault) && move_all(link, place, old.text, fault);
 }
 
 bool
@@ -370,26 +377,27 @@ ha_places_out(const char *directory, HaFault *fault)
 }
 
 /* A link is replaced in one step. */
-static bool
-lead_to(const char *link, const char *place)
+[[nodiscard]] static bool
+lead_to(const char *link, const char *place, HaFault *fault)
 {
-	char between[PATH_MAX];
+	HaPath between = ha_path("%s.new", link);
 
-	return snprintf(between, sizeof(between), "%s.new", link) < (int) sizeof(between) &&
-		(unlink(between) == 0 || errno == ENOENT) && symlink(place, between) == 0 && rename(between, link) == 0;
+	if ((unlink(between.text) != 0 && errno != ENOENT) || symlink(place, between.text) != 0)
+		return ha_file_fault(fault, HA_FILE_LINK, between.text);
+	return ha_files_rename(between.text, link, fault);
 }
 
-static bool
-in(const char *link, const char *place, void *self)
+[[nodiscard]] static bool
+in(const char *link, const char *place, void *self, HaFault *fault)
 {
 	char new[PATH_MAX];
 
 	(void) self;
 	if (!ha_files_path(new, place, NEW))
+		return ha_file_fault(fault, HA_FILE_ACCESS, place);
+	if (ha_files_exists(new) && (!move_all(link, new, place, fault) || !ha_files_remove_tree(new, fault)))
 		return false;
-	if (ha_files_exists(new) && (!move_all(link, new, place) || !ha_files_remove_tree(new)))
-		return false;
-	return lead_to(link, place);
+	return lead_to(link, place, fault);
 }
 
 bool
@@ -398,15 +406,13 @@ ha_places_in(const char *directory, HaFault *fault)
 	return for_each(directory, in, NULL, fault);
 }
 
-static bool
-clear(const char *link, const char *place, void *self)
+[[nodiscard]] static bool
+clear(const char *link, const char *place, void *self, HaFault *fault)
 {
-	char path[PATH_MAX];
-
 	(void) link;
 	(void) self;
-	return ha_files_path(path, place, OLD) && ha_files_remove_tree(path) && ha_files_path(path, place, NEW) &&
-		ha_files_remove_tree(path);
+	return ha_files_remove_tree(ha_path("%s/" OLD, place).text, fault) &&
+		ha_files_remove_tree(ha_path("%s/" NEW, place).text, fault);
 }
 
 bool
@@ -432,8 +438,8 @@ has_foreign_files(const char *link, const char *place)
 }
 
 /* The text of the link without the folder for pg_rewind. It may differ from the place, and PostgreSQL shows it. */
-static bool
-read_link(const char *link, char text[PATH_MAX])
+[[nodiscard]] static bool
+read_link(const char *link, char text[PATH_MAX], HaFault *fault)
 {
 	ssize_t length = readlink(link, text, PATH_MAX - 1);
 	char *name;
@@ -442,19 +448,19 @@ read_link(const char *link, char text[PATH_MAX])
 	name = strrchr(text, '/');
 	if (name != NULL && strcmp(name + 1, REWIND) == 0)
 		*name = '\0';
-	return length > 0;
+	return length > 0 || ha_file_fault(fault, HA_FILE_ACCESS, link);
 }
 
-static bool
-isolate(const char *link, const char *place, void *self)
+[[nodiscard]] static bool
+isolate(const char *link, const char *place, void *self, HaFault *fault)
 {
-	char folder[PATH_MAX];
+	HaPath folder = ha_path("%s/" REWIND, place);
 	char text[PATH_MAX];
 
 	(void) self;
 	return !has_foreign_files(link, place) ||
-		(read_link(link, text) && ha_files_path(folder, place, REWIND) && ha_files_make_directory(folder, 0700) &&
-		 move_all(link, place, folder) && lead_to(link, ha_path("%s/" REWIND, text).text));
+		(read_link(link, text, fault) && ha_files_make_directory(folder.text, 0700, fault) &&
+		 move_all(link, place, folder.text, fault) && lead_to(link, ha_path("%s/" REWIND, text).text, fault));
 }
 
 bool
@@ -464,18 +470,19 @@ ha_places_isolate(const char *directory, HaFault *fault)
 }
 
 /* The link must be durable before its old target goes. */
-static bool
-end_isolation(const char *link, const char *place, void *self)
+[[nodiscard]] static bool
+end_isolation(const char *link, const char *place, void *self, HaFault *fault)
 {
 	char folder[PATH_MAX];
 	char text[PATH_MAX];
 
 	(void) self;
-	return ha_files_path(folder, place, REWIND) &&
-		(!ha_files_exists(folder) ||
-		 (read_link(link, text) && move_all(link, folder, place) && lead_to(link, text) &&
-		  ha_files_sync_directory(ha_path("%.*s", (int) (strrchr(link, '/') - link), link).text) &&
-		  ha_files_remove_tree(folder)));
+	if (!ha_files_path(folder, place, REWIND))
+		return ha_file_fault(fault, HA_FILE_ACCESS, place);
+	return !ha_files_exists(folder) ||
+		(read_link(link, text, fault) && move_all(link, folder, place, fault) && lead_to(link, text, fault) &&
+		 ha_files_sync_directory(ha_path("%.*s", (int) (strrchr(link, '/') - link), link).text, fault) &&
+		 ha_files_remove_tree(folder, fault));
 }
 
 bool

@@ -26,12 +26,7 @@
 	"SELECT DISTINCT ON (l) l, regexp_replace(datname, '[[:cntrl:]]', '?', 'g')" \
 	" FROM pg_database, unnest(ARRAY[datcollate, datctype]) l WHERE datallowconn"
 
-static bool
-cant_write(const char *folder, HaFault *fault)
-{
-	return ha_fault(fault, "set TMPDIR to a writable directory", "could not write to directory \"%s\": %s", folder,
-					strerror(errno));
-}
+#define TMPDIR_HINT "set TMPDIR to a writable directory"
 
 static bool
 write_control(const HaClone *clone, const char *folder, HaFault *fault)
@@ -44,10 +39,10 @@ write_control(const HaClone *clone, const char *folder, HaFault *fault)
 		return false;
 	while (count < sizeof(bytes) && sscanf(hex + 2 * count, "%2hhx", &bytes[count]) == 1)
 		count++;
-	return (ha_files_make_directory(ha_path("%s/global", folder).text, 0700) &&
-			ha_files_write(ha_path("%s/global/pg_control", folder).text, bytes, count, 0600) &&
-			ha_files_write_line(folder, "PG_VERSION", ha_path("%d", clone->major).text)) ||
-		cant_write(folder, fault);
+	return (ha_files_make_directory(ha_path("%s/global", folder).text, 0700, fault) &&
+			ha_files_write(ha_path("%s/global/pg_control", folder).text, bytes, count, 0600, fault) &&
+			ha_files_write_line(folder, "PG_VERSION", ha_path("%d", clone->major).text, fault)) ||
+		ha_fault_hint(fault, TMPDIR_HINT);
 }
 
 /* Without what belongs to the leader's machine; so TLS is off. */
@@ -56,7 +51,8 @@ write_settings(const HaClone *clone, const HaSettingsWishes *wishes, const char 
 {
 	HaShown shown;
 	bool ok = ha_bring_read(clone->key, clone->leader, true, &shown, fault);
-	FILE *file = ok ? fopen(ha_path("%s/postgresql.conf", folder).text, "we") : NULL;
+	HaPath path = ha_path("%s/postgresql.conf", folder);
+	FILE *file = ok ? fopen(path.text, "we") : NULL;
 	const char *rest = shown.text[HA_SHOWN_SETTINGS];
 
 	for (HaSpan line; file != NULL && ha_conf_next(&rest, &line);)
@@ -70,7 +66,10 @@ write_settings(const HaClone *clone, const HaSettingsWishes *wishes, const char 
 			fprintf(file, "%.*s\n", line.length, line.at);
 	}
 	ha_bring_free(&shown);
-	return ok && ((file != NULL && fclose(file) == 0) || cant_write(folder, fault));
+	if (!ok || (file != NULL && fclose(file) == 0))
+		return ok;
+	ha_file_fault(fault, HA_FILE_WRITE, path.text);
+	return ha_fault_hint(fault, TMPDIR_HINT);
 }
 
 /* A trial ends before the server opens its log, and has TLS off. What is relative comes with the copy. */
@@ -109,13 +108,16 @@ ha_suitable_settings(const HaClone *clone, const HaSettingsWishes *wishes, HaFau
 	{
 		snprintf(trial.config, sizeof(trial.config), "/tmp/pg_haops-join.XXXXXX"); /* root's may be closed to us */
 		if (mkdtemp(trial.config) == NULL)
-			return cant_write("/tmp", fault);
+		{
+			ha_file_fault(fault, HA_FILE_CREATE_DIRECTORY, trial.config);
+			return ha_fault_hint(fault, TMPDIR_HINT);
+		}
 	}
 	ok = write_control(clone, trial.config, fault) && write_settings(clone, wishes, trial.config, fault) &&
 		ha_settings_try_start(&trial, "the server would not start on this machine with the leader's settings", HINT,
 							  fault) &&
 		has_files(&trial, fault);
-	ha_files_warn_unless(ha_files_remove_tree(trial.config));
+	(void) ha_files_remove_tree(trial.config, HA_FILE_WARN);
 	return ha_process_interrupted() ? ha_fault(fault, NULL, "interrupted") : ok;
 }
 

@@ -11,6 +11,7 @@
 #include "rejoin/rewind/common_wal.h"
 #include "pgtools/waldump.h"
 #include "common/files.h"
+#include "common/path.h"
 
 /* The segment that ends at `end`, in the file of the last timeline in it. */
 static bool
@@ -39,11 +40,11 @@ ha_common_wal_keep(HaCommonWal *wal, const HaHistory *history, HaLsn common_end)
 
 	wal->from = wal->until = 0;
 	if (!ha_files_path(pg_wal, wal->directory, "pg_wal") || !ha_files_path(above, wal->aside, "..") ||
-		!ha_files_make_directory(wal->aside, 0700))
+		!ha_files_make_directory(wal->aside, 0700, HA_FAULT_IGNORED))
 		return;
 	while (from > 0 && keep_one(wal, pg_wal, history, from))
 		from -= wal->segment_bytes;
-	if (ha_files_sync_directory(wal->aside) && ha_files_sync_directory(above))
+	if (ha_files_sync_directory(wal->aside, HA_FAULT_IGNORED) && ha_files_sync_directory(above, HA_FAULT_IGNORED))
 	{
 		wal->from = from;
 		wal->until = until;
@@ -53,24 +54,25 @@ ha_common_wal_keep(HaCommonWal *wal, const HaHistory *history, HaLsn common_end)
 bool
 ha_common_wal_restore(const HaCommonWal *wal, HaFault *fault)
 {
-	char pg_wal[PATH_MAX];
 	DIR *dir = opendir(wal->aside);
 	const struct dirent *entry;
-	bool ok = dir != NULL && ha_files_path(pg_wal, wal->directory, "pg_wal");
+	bool ok = true;
 
 	if (dir == NULL && errno == ENOENT)
 		return true;
+	if (dir == NULL)
+		ok = ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, wal->aside);
 	while (ok && (entry = readdir(dir)) != NULL)
 	{
-		char from[PATH_MAX];
-		char to[PATH_MAX];
+		HaPath from = ha_path("%s/%s", wal->aside, entry->d_name);
+		HaPath to = ha_path("%s/pg_wal/%s", wal->directory, entry->d_name);
 
-		ok = entry->d_name[0] == '.' ||
-			(ha_files_path(from, wal->aside, entry->d_name) && ha_files_path(to, pg_wal, entry->d_name) &&
-			 (link(from, to) == 0 || errno == EEXIST));
+		ok = entry->d_name[0] == '.' || link(from.text, to.text) == 0 || errno == EEXIST ||
+			ha_file_fault(fault, HA_FILE_LINK, to.text);
 	}
-	ok = (ok && ha_files_sync_directory(pg_wal) && ha_files_remove_tree(wal->aside)) ||
-		ha_fault(fault, NULL, "could not restore the WAL saved in \"%s\": %s", wal->aside, strerror(errno));
+	ok = (ok && ha_files_sync_directory(ha_path("%s/pg_wal", wal->directory).text, fault) &&
+		  ha_files_remove_tree(wal->aside, fault)) ||
+		ha_fault_prefix(fault, "could not restore the WAL saved in \"%s\": ", wal->aside);
 	if (dir != NULL)
 		closedir(dir);
 	return ok;

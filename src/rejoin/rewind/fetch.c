@@ -13,6 +13,7 @@
 #include "rejoin/gap.h"
 #include "pgtools/waldump.h"
 #include "common/files.h"
+#include "common/path.h"
 #include "pgtools/login.h"
 #include "common/mac.h"
 #include "pgtools/member_query.h"
@@ -31,13 +32,13 @@
 static bool
 lay_out(const char *arrivals, const HaControl *control, HaLsn from, char first[HA_WALDUMP_NAME_SIZE], HaFault *fault)
 {
-	char path[PATH_MAX];
+	HaPath path;
 
 	ha_waldump_name(control->min_recovery_tli, from - control->segment_bytes, control->segment_bytes, first);
-	return (ha_files_remove_tree(arrivals) && ha_files_make_directory(arrivals, 0700) &&
-			ha_files_path(path, arrivals, first) && ha_files_write(path, "", 0, 0600) &&
-			truncate(path, control->segment_bytes) == 0) ||
-		ha_fault(fault, NULL, "could not write to directory \"%s\": %s", arrivals, strerror(errno));
+	path = ha_path("%s/%s", arrivals, first);
+	return ha_files_remove_tree(arrivals, fault) && ha_files_make_directory(arrivals, 0700, fault) &&
+		ha_files_write(path.text, "", 0, 0600, fault) &&
+		(truncate(path.text, control->segment_bytes) == 0 || ha_file_fault(fault, HA_FILE_WRITE, path.text));
 }
 
 /*
@@ -90,23 +91,21 @@ move_in(const char *wal, const char *arrivals, const char *first, HaFault *fault
 {
 	DIR *dir = opendir(arrivals);
 	const struct dirent *entry;
-	bool ok = dir != NULL;
+	bool ok = dir != NULL || ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, arrivals);
 
 	while (ok && (entry = readdir(dir)) != NULL)
 	{
-		char from[PATH_MAX];
-		char to[PATH_MAX];
 		char name[NAME_MAX + 1];
 
 		if (entry->d_name[0] == '.' || strcmp(entry->d_name, first) == 0 || strstr(entry->d_name, ".history") != NULL)
 			continue;
 		snprintf(name, sizeof(name), "%.*s", (int) strcspn(entry->d_name, "."), entry->d_name); /* without .partial */
-		ok = ha_files_path(from, arrivals, entry->d_name) && ha_files_path(to, wal, name) && rename(from, to) == 0;
+		ok = ha_files_rename(ha_path("%s/%s", arrivals, entry->d_name).text, ha_path("%s/%s", wal, name).text, fault);
 	}
 	if (dir != NULL)
 		closedir(dir);
-	return (ok && ha_files_sync_directory(wal) && ha_files_remove_tree(arrivals)) ||
-		ha_fault(fault, NULL, "could not move the fetched WAL into \"%s\": %s", wal, strerror(errno));
+	return (ok && ha_files_sync_directory(wal, fault) && ha_files_remove_tree(arrivals, fault)) ||
+		ha_fault_prefix(fault, "could not move the fetched WAL into \"%s\": ", wal);
 }
 
 /* Takes the whole segments of a try that has failed. Whether the source still has the next one decides the fault. */

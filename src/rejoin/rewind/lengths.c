@@ -15,6 +15,7 @@
 
 #include "rejoin/rewind/lengths.h"
 #include "common/files.h"
+#include "common/path.h"
 
 #define DEPTH_MAX 5 /* pg_tblspc/16384/PG_15_202209061/5/16385 */
 #define LIST_BYTES_MAX ((size_t) 4 * 1024 * 1024 * 1024)
@@ -91,16 +92,18 @@ ha_lengths_keep(const char *state, const char *data, HaFault *fault)
 {
 	char *text = NULL;
 	size_t size = 0;
-	char path[PATH_MAX];
 	FILE *list = open_memstream(&text, &size);
 	const Walk w = {data, write_one, list};
 	bool ok = list != NULL && walk_all(&w);
 
 	if (list != NULL && fclose(list) != 0)
 		ok = false;
-	ok = ok && ha_files_path(path, state, HA_LENGTHS_FILE) && ha_files_write(path, text, size, 0600);
+	if (ok)
+		ok = ha_files_write(ha_path("%s/" HA_LENGTHS_FILE, state).text, text, size, 0600, fault);
+	else
+		ha_fault(fault, NULL, "%s", strerror(errno));
 	free(text);
-	return ok || ha_fault(fault, NULL, "could not record the sizes of the relation files: %s", strerror(errno));
+	return ok || ha_fault_prefix(fault, "could not record the sizes of the relation files: ");
 }
 
 /* ---- After ---- */
@@ -167,12 +170,13 @@ ha_lengths_restore(const char *state, const char *directory, HaFault *fault)
 	const Walk w = {directory, cut_one, &entries};
 	bool ok = text != NULL && read_entries(text, &entries) && walk_all(&w);
 
-	if (!ok)
-		ha_fault(fault, NULL, "could not restore the sizes of the relation files in \"%s\": %s", directory,
-				 strerror(errno));
+	if (text == NULL)
+		ha_file_fault(fault, HA_FILE_READ, path);
+	else if (!ok)
+		ha_fault(fault, NULL, "%s", strerror(errno));
 	free(entries.entry);
 	free(text);
-	return ok;
+	return ok || ha_fault_prefix(fault, "could not restore the sizes of the relation files in \"%s\": ", directory);
 }
 
 bool

@@ -69,7 +69,7 @@ install(const HaMissingWal *wal, const char *arrival, HaLsn start, const char *p
 	ha_wal_reader_begin(&reader, wal->segment_bytes, wal->leader->system_id, start);
 	ok = bytes != NULL && count == wal->segment_bytes &&
 		ha_wal_reader_read(&reader, (const uint8_t *) bytes, false, NULL, NULL) == HA_WAL_MORE &&
-		(path == NULL || ha_files_write(path, bytes, count, 0600));
+		(path == NULL || ha_files_write(path, bytes, count, 0600, HA_FAULT_IGNORED));
 	free(bytes);
 	ha_files_discard(arrival);
 	return ok;
@@ -100,8 +100,8 @@ fetch(const HaMissingWal *wal, HaLsn start, bool keep)
 		source = "backup server";
 	if (source != NULL && keep)
 	{
-		ha_files_warn_unless(
-			ha_files_write(ha_path("%s/pg_wal/archive_status/%s.done", wal->directory, name).text, "", 0, 0600));
+		(void) ha_files_write(ha_path("%s/pg_wal/archive_status/%s.done", wal->directory, name).text, "", 0, 0600,
+							  HA_FILE_WARN);
 		teller->tell(teller->self, ha_path("fetched %s from the %s", name, source).text);
 	}
 	return source != NULL;

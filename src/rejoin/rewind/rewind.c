@@ -71,7 +71,7 @@ run_server(const HaLocal *local, const HaProcessJob *job, HaProcessEnd *end)
 	bool ok = ha_process_run(job, end);
 
 	if (lock != NULL && strtol(lock, NULL, 10) == getpid())
-		ha_files_warn_unless(ha_files_write(path, lock, bytes, 0600));
+		(void) ha_files_write(path, lock, bytes, 0600, HA_FILE_WARN);
 	free(lock);
 	return ok;
 }
@@ -92,7 +92,7 @@ run_with_room(const HaLocal *local, const HaProcessJob *job, char prepared[PREPA
 	{
 		snprintf(prepared, PREPARED_SIZE, "max_prepared_transactions=%u", count);
 		if (strcmp(job->argv[1], "--single") == 0) /* which refuses to be a standby (E20) */
-			ha_files_warn_unless(ha_files_remove(local->data, HA_PGDATA_SIGNAL_STANDBY));
+			(void) ha_files_remove(local->data, HA_PGDATA_SIGNAL_STANDBY, HA_FILE_WARN);
 		if (run_server(local, job, end))
 			return true;
 		if (count > PREPARED_MAX ||
@@ -108,7 +108,7 @@ put_signal(const char *data)
 	char path[PATH_MAX];
 
 	if (ha_files_path(path, data, HA_PGDATA_SIGNAL_STANDBY) && !ha_files_exists(path))
-		ha_files_warn_unless(ha_files_write(path, "", 0, 0600));
+		(void) ha_files_write(path, "", 0, 0600, HA_FILE_WARN);
 }
 
 /* It has looked for standby.signal before it says so, and does not look again (InitWalRecovery(), 15 to 19). */
@@ -150,7 +150,7 @@ ha_rewind_recover(const HaLocal *local, HaFault *fault)
 	HaProcessEnd end;
 	bool ok;
 
-	ha_files_warn_unless(ha_files_remove(local->data, HA_PGDATA_SIGNAL_RECOVERY));
+	(void) ha_files_remove(local->data, HA_PGDATA_SIGNAL_RECOVERY, HA_FILE_WARN);
 	ok = ha_files_path(program, local->programs, "postgres") && run_with_room(local, &job, prepared, &end);
 	put_signal(local->data);
 	if (ok)
@@ -193,7 +193,7 @@ remove_logical_slots(const HaLocal *local)
 			memcpy(&database, state + SLOT_DATABASE_OFFSET, sizeof(database));
 		free(state);
 		if (database != 0)
-			ha_files_warn_unless(ha_files_remove_tree(dirname(found.gl_pathv[i])));
+			(void) ha_files_remove_tree(dirname(found.gl_pathv[i]), HA_FILE_WARN);
 	}
 	globfree(&found);
 }

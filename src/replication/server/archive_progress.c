@@ -129,9 +129,10 @@ keep_copy(const char *directory, const char *file, bool move)
 
 	ha_guc_state_path(KEPT_FOLDER, folder);
 	snprintf(from, sizeof(from), "%s/%s", directory, file);
-	return ha_files_make_directory(folder, 0700) && ha_files_remove(folder, file) && ha_files_path(to, folder, file) &&
+	return ha_files_make_directory(folder, 0700, HA_FAULT_IGNORED) && ha_files_remove(folder, file, HA_FAULT_IGNORED) &&
+		ha_files_path(to, folder, file) &&
 		((move && rename(from, to) == 0) ||
-		 (ha_files_space(folder) > SPARE_SEGMENTS * SEGMENT && ha_files_copy(from, to)));
+		 (ha_files_space(folder) > SPARE_SEGMENTS * SEGMENT && ha_files_copy(from, to, HA_FAULT_IGNORED)));
 }
 
 /* ---- The leader ---- */
@@ -170,7 +171,7 @@ inherit(HaArchiveProgress *progress, List *history, bool own)
 		else if (progress->tli != 0)
 			add_hole(progress, start, false, GetCurrentTimestamp());
 	}
-	ha_files_warn_unless(ha_files_sync_directory(STATUS_FOLDER));
+	(void) ha_files_sync_directory(STATUS_FOLDER, HA_FILE_WARN);
 	if (count > 0)
 		ereport(LOG, errmsg("pg_haops: WAL segments of earlier timelines to be archived: %d", count));
 }
@@ -442,7 +443,7 @@ ha_archive_progress_update(void)
 
 	/* No record follows a shutdown checkpoint. */
 	ha_guc_state_path(STATE_FILE, path);
-	if (ha_files_write(path, &progress, sizeof(progress), 0600))
+	if (ha_files_write(path, &progress, sizeof(progress), 0600, HA_FAULT_IGNORED))
 		saved = progress;
 }
 

@@ -191,7 +191,7 @@ ha_demands_note(const ErrorData *error)
 		return;
 	ha_guc_state_path(NULL, state);
 	snprintf(text, sizeof(text), "%d", max_locks_per_xact * LOCKS_FACTOR);
-	ha_files_warn_unless(ha_files_write_line(state, LOCKS_FILE, text));
+	(void) ha_files_write_line(state, LOCKS_FILE, text, HA_FILE_WARN);
 }
 
 /*
@@ -243,7 +243,7 @@ ha_demands_close_next(void)
 	char state[MAXPGPATH];
 
 	ha_guc_state_path(NULL, state);
-	ha_files_warn_unless(ha_files_write_line(state, CLOSED_FILE, ""));
+	(void) ha_files_write_line(state, CLOSED_FILE, "", HA_FILE_WARN);
 }
 
 static bool

@@ -161,7 +161,7 @@ ha_extent_raise_watermark(void)
 	ha_guc_state_path(NULL, directory);
 	if (!trusted && pg_atomic_read_u32(&ha_replication_shmem->given_up) == 0)
 	{
-		ha_files_warn_unless(ha_files_remove(directory, HA_LOCAL_GIVEN_UP));
+		(void) ha_files_remove(directory, HA_LOCAL_GIVEN_UP, HA_FILE_WARN);
 		trusted = true;
 	}
 	if (pg_atomic_read_u32(&ha_replication_shmem->watermark_reached) == 0 || !ha_watermark_below(written, now))

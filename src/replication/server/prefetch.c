@@ -72,8 +72,8 @@ start(const HaStatus *status, const HaOrders *orders)
 					   orders->conninfo, option);
 
 	/* It continues after the last file of full size that it finds. */
-	if (ha_files_remove_tree(FOLDER) && ha_files_make_directory(FOLDER, 0700) && ha_files_write(before, "", 0, 0600) &&
-		truncate(before, wal_segment_size) == 0 &&
+	if (ha_files_remove_tree(FOLDER, HA_FAULT_IGNORED) && ha_files_make_directory(FOLDER, 0700, HA_FAULT_IGNORED) &&
+		ha_files_write(before, "", 0, 0600, HA_FAULT_IGNORED) && truncate(before, wal_segment_size) == 0 &&
 		ha_child_keep(&child, argv, environ, HA_CHILD_DEFAULT_FD, ha_clock_now()))
 		ereport(LOG,
 				errmsg("pg_haops: receiving WAL from " HA_LSN_FORMAT " while earlier WAL is replayed",
@@ -99,7 +99,7 @@ move_in(HaStatus *status, HaOrders *orders)
 
 		if (rename(segment_path(FOLDER, tli, next), path) != 0)
 			return errno == ENOENT;
-		ha_files_warn_unless(ha_files_sync_directory(XLOGDIR));
+		(void) ha_files_sync_directory(XLOGDIR, HA_FILE_WARN);
 		(XLogArchivingAlways() ? XLogArchiveNotify : XLogArchiveForceDone)(last_dir_separator(path) + 1);
 		next += SEGMENT;
 	}
@@ -138,7 +138,7 @@ ha_prefetch_look(void)
 			ereport(LOG, errmsg("pg_haops: stopped receiving WAL ahead of replay: %s", said));
 		}
 		if (!ha_child_runs(&child))
-			ha_files_warn_unless(ha_files_remove_tree(FOLDER));
+			(void) ha_files_remove_tree(FOLDER, HA_FILE_WARN);
 		return;
 	}
 	/* Once the WAL receiver has run, it knows where the WAL ends. */

@@ -41,7 +41,7 @@ void
 ha_promotion_leave_signal(int code, Datum arg)
 {
 	if (mknod(STANDBY_SIGNAL_FILE, S_IFREG | pg_file_create_mode, 0) == 0)
-		ha_files_warn_unless(ha_files_sync_directory("."));
+		(void) ha_files_sync_directory(".", HA_FILE_WARN);
 }
 
 void

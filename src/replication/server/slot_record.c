@@ -104,7 +104,8 @@ ha_slot_record_mark(const HaSlotEntry *entry)
 {
 	char *path = psprintf(MARK_PATH, NameStr(entry->data.name));
 
-	if (!ha_files_exists(path) && !ha_files_write(path, "", 0, 0600) && errno != ENOENT) /* dropped meanwhile */
+	if (!ha_files_exists(path) && !ha_files_write(path, "", 0, 0600, HA_FAULT_IGNORED) &&
+		errno != ENOENT) /* dropped meanwhile */
 		ereport(ERROR, (errcode_for_file_access(), errmsg("pg_haops: could not create \"%s\": %m", path)));
 }
 
@@ -118,7 +119,7 @@ void
 ha_slot_record_mark_own(const char *name)
 {
 	if (!ha_slot_record_is_own(name))
-		ha_files_warn_unless(ha_files_write(psprintf(OWN_PATH, name), "", 0, 0600));
+		(void) ha_files_write(psprintf(OWN_PATH, name), "", 0, 0600, HA_FILE_WARN);
 }
 
 /* ---- The catalog rows that the copies need ---- */

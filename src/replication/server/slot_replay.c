@@ -41,7 +41,7 @@ write_snapshot(const Change *change)
 	uint32 bytes = change->wanted->snapshot_bytes;
 
 	ha_slot_record_snapshot_path(change->wanted, path);
-	if (bytes > 0 && !ha_files_exists(path) && !ha_files_write(path, change->snapshot, bytes, 0600))
+	if (bytes > 0 && !ha_files_exists(path) && !ha_files_write(path, change->snapshot, bytes, 0600, HA_FAULT_IGNORED))
 		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write \"%s\": %m", path)));
 }
 

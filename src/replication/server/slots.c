@@ -122,7 +122,7 @@ static void
 mark(const char *name)
 {
 	if (!is_marked(name))
-		ha_files_warn_unless(ha_files_write_line(psprintf(MARK_FOLDER, name), MARK_FILE, ""));
+		(void) ha_files_write_line(psprintf(MARK_FOLDER, name), MARK_FILE, "", HA_FILE_WARN);
 }
 
 static void

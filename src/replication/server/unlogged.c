@@ -66,7 +66,7 @@ remove_links(void)
 		durable_unlink(MANIFEST, FATAL);
 	(void) find(LINKS, &directories);
 	for (size_t i = 0; i < directories.gl_pathc; i++)
-		ha_files_warn_unless(ha_files_remove_tree(directories.gl_pathv[i]));
+		(void) ha_files_remove_tree(directories.gl_pathv[i], HA_FILE_WARN);
 	globfree(&directories);
 }
 
@@ -78,9 +78,9 @@ sync_directories(void)
 
 	for (size_t i = 0; ok && i < directories.gl_pathc; i++)
 	{
-		ok = ha_files_sync_directory(directories.gl_pathv[i]);
+		ok = ha_files_sync_directory(directories.gl_pathv[i], HA_FAULT_IGNORED);
 		get_parent_directory(directories.gl_pathv[i]);
-		ok = ok && ha_files_sync_directory(directories.gl_pathv[i]);
+		ok = ok && ha_files_sync_directory(directories.gl_pathv[i], HA_FAULT_IGNORED);
 	}
 	globfree(&directories);
 	return ok;
@@ -126,7 +126,8 @@ link_relations(void)
 	globfree(&init_forks);
 	return ok &&
 		(manifest.files == 0 ||
-		 (sync_directories() && ha_files_write(MANIFEST, &manifest, sizeof(manifest), pg_file_create_mode)));
+		 (sync_directories() &&
+		  ha_files_write(MANIFEST, &manifest, sizeof(manifest), pg_file_create_mode, HA_FAULT_IGNORED)));
 }
 
 /* The member may have been restarted again while it waited for the election. */

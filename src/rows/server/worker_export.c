@@ -67,7 +67,7 @@ static void
 emit_log(ErrorData *error)
 {
 	if (error->elevel >= ERROR && error->message != NULL && !ha_files_exists(path_of("error")))
-		(void) ha_files_write(path_of("error"), error->message, strlen(error->message), 0600);
+		(void) ha_files_write(path_of("error"), error->message, strlen(error->message), 0600, HA_FAULT_IGNORED);
 	if (prev_emit_log != NULL)
 		prev_emit_log(error);
 }
@@ -309,7 +309,8 @@ export_database(void)
 	notes = ha_text(summary.notes, sizeof(summary.notes));
 	write_tables(&lineage, sort_changes(&lineage, (uint32) (size.st_size / sizeof(HaChange))), out);
 	close_files(&lineage);
-	if (ferror(out) || fclose(out) != 0 || !ha_files_write(path_of("summary"), &summary, sizeof(summary), 0600))
+	if (ferror(out) || fclose(out) != 0 ||
+		!ha_files_write(path_of("summary"), &summary, sizeof(summary), 0600, HA_FAULT_IGNORED))
 		ereport(ERROR, errcode_for_file_access(), errmsg("could not write a file in \"%s\": %m", order.work));
 }
 
@@ -378,7 +379,7 @@ ha_export_worker_register(void)
 		return false;
 	order.until = (XLogRecPtr) high << 32 | low;
 	order.work = text + used;
-	ha_files_warn_unless(ha_files_write_line(order.work, "loaded", ""));
+	(void) ha_files_write_line(order.work, "loaded", "", HA_FILE_WARN);
 	RegisterBackgroundWorker(&worker);
 	return true;
 }

@@ -33,7 +33,7 @@ ha_addresses_record(void)
 		if (member->sql_host[0] != '\0')
 			appendStringInfo(&text, "%s %u\n", ha_resolver_address(member->sql_host).text, member->sql_port);
 	}
-	if (strcmp(text.data, recorded) != 0 && ha_files_write(FILE_PATH, text.data, text.len, 0600))
+	if (strcmp(text.data, recorded) != 0 && ha_files_write(FILE_PATH, text.data, text.len, 0600, HA_FAULT_IGNORED))
 		strlcpy(recorded, text.data, sizeof(recorded));
 }
 

@@ -63,7 +63,7 @@ note_applied(const Update *update)
 
 	ha_guc_state_path(NULL, state);
 	if (update->digest != NULL && !update->is_applied)
-		ha_files_warn_unless(ha_files_write_line(state, note_name(update->kind), update->digest));
+		(void) ha_files_write_line(state, note_name(update->kind), update->digest, HA_FILE_WARN);
 }
 
 static bool
@@ -150,7 +150,7 @@ find_invalid_rule(HaAuthFileKind kind, const char *path)
 static const char *
 write_trial(const Update *update, const char *trial)
 {
-	if (!ha_files_write(trial, update->merged, strlen(update->merged), 0600))
+	if (!ha_files_write(trial, update->merged, strlen(update->merged), 0600, HA_FAULT_IGNORED))
 		return psprintf("could not write a temporary file in the directory of \"%s\": %m", update->path);
 	return find_invalid_rule(update->kind, trial);
 }
@@ -245,7 +245,7 @@ apply(HaAuthFileKind kind, const char *ledger)
 	if (update.problem != NULL)
 		return update.problem;
 	close_to_others(&update);
-	if (!ha_files_edit(update.path, update.merged, strlen(update.merged)))
+	if (!ha_files_edit(update.path, update.merged, strlen(update.merged), HA_FAULT_IGNORED))
 		return psprintf("could not write \"%s\": %m", update.path);
 	kill(PostmasterPid, SIGHUP);
 	note_applied(&update);

@@ -74,8 +74,8 @@ keep_read_only(void)
 	if (!ha_conffile_keep_line(PG_AUTOCONF_FILENAME, "recovery_target_action = 'pause'", &fault))
 		ereport(FATAL, (errmsg("pg_haops: %s", fault.text)));
 	SetConfigOption("recovery_target_action", "pause", PGC_POSTMASTER, PGC_S_OVERRIDE);
-	if (!ha_files_write(STANDBY_SIGNAL_FILE, "", 0, 0600))
-		ereport(FATAL, (errcode_for_file_access(), errmsg("pg_haops: could not change \"%s\": %m", DataDir)));
+	if (!ha_files_write(STANDBY_SIGNAL_FILE, "", 0, 0600, &fault))
+		ereport(FATAL, (errcode_for_file_access(), errmsg("pg_haops: %s", fault.text)));
 }
 
 /* A setting of a library that is loaded later is a placeholder here, which that library takes over. */
@@ -108,6 +108,7 @@ release(void)
 	bool standby = (PrimaryConnInfo != NULL && PrimaryConnInfo[0] != '\0') ||
 		(archived && ha_files_exists(STANDBY_SIGNAL_FILE) && !ha_files_exists(RECOVERY_SIGNAL_FILE));
 	char directory[MAXPGPATH];
+	HaFault fault;
 	bool held;
 
 	if (!ha_local_is_of_member(DataDir, ConfigFileName) || !ha_files_exists(BACKUP_LABEL_FILE) ||
@@ -124,9 +125,9 @@ release(void)
 	held = !standby && ha_addresses_include_this_server();
 	if (held)
 		keep_read_only();
-	if ((!standby && !held && !ha_files_remove(DataDir, STANDBY_SIGNAL_FILE)) ||
-		!ha_files_remove_tree(HA_LOCAL_FOLDER) || !ha_files_sync_directory(DataDir))
-		ereport(FATAL, (errcode_for_file_access(), errmsg("pg_haops: could not change \"%s\": %m", DataDir)));
+	if ((!standby && !held && !ha_files_remove(DataDir, STANDBY_SIGNAL_FILE, &fault)) ||
+		!ha_files_remove_tree(HA_LOCAL_FOLDER, &fault) || !ha_files_sync_directory(DataDir, &fault))
+		ereport(FATAL, (errcode_for_file_access(), errmsg("pg_haops: %s", fault.text)));
 	if (held)
 	{
 		ereport(WARNING,
@@ -170,7 +171,7 @@ claim_outside_state(void)
 		return;
 	if (!ha_local_owns_state(DataDir, directory, &fault))
 		ereport(FATAL, (errmsg("pg_haops: %s", fault.text), errhint("%s", fault.hint)));
-	ha_files_warn_unless(ha_files_write_line(directory, HA_LOCAL_OWNER, DataDir));
+	(void) ha_files_write_line(directory, HA_LOCAL_OWNER, DataDir, HA_FILE_WARN);
 }
 
 /* Such a worker reads its subscription in a transaction before it connects. */

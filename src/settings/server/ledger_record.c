@@ -49,7 +49,7 @@ write_file(const char *text, int level)
 	free(present);
 	if (same)
 		return;
-	if (!ha_files_write(HA_LEDGER_FILE, text, strlen(text), 0600))
+	if (!ha_files_write(HA_LEDGER_FILE, text, strlen(text), 0600, HA_FAULT_IGNORED))
 		ereport(level, (errcode_for_file_access(), errmsg("pg_haops: could not write \"%s\": %m", HA_LEDGER_FILE)));
 	kill(PostmasterPid, SIGHUP);
 }

@@ -73,7 +73,8 @@ tell(char *refusal)
 		return;
 	strlcpy(told, refusal, sizeof(told));
 	ha_guc_state_path(NULL, state);
-	(void) (refuses ? ha_files_write_line(state, FINDING_FILE, refusal) : ha_files_remove(state, FINDING_FILE));
+	(void) (refuses ? ha_files_write_line(state, FINDING_FILE, refusal, HA_FAULT_IGNORED) :
+					  ha_files_remove(state, FINDING_FILE, HA_FAULT_IGNORED));
 	if (refuses)
 		ha_shmem_say(HA_EVENT(HA_EV_WOULD_LOCK_OUT, refusal));
 	else

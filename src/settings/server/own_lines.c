@@ -187,7 +187,7 @@ follow_libraries(void)
 		changed = wanted != NULL && strcmp(wanted, last->value) != 0 &&
 			ha_conffile_replace(ConfigFileName, LIBRARIES, "pg_haops", wanted, &changed, HA_FAULT_IGNORED) && changed;
 		if (changed || (wanted != NULL && strcmp(wanted, last->value) == 0))
-			ha_files_warn_unless(ha_files_write(path, value, strlen(value), 0600));
+			(void) ha_files_write(path, value, strlen(value), 0600, HA_FILE_WARN);
 		if (changed)
 			ereport(LOG,
 					errmsg("pg_haops: your line for " LIBRARIES " has changed, so the value is now \"%s\"", wanted));

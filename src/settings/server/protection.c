@@ -89,7 +89,7 @@ strike_off(char *file, const HaStatus *status)
 	if (lines->len == 0)
 		ha_files_discard(HA_SAVED_MISSING_FILE);
 	else if (changed)
-		ha_files_warn_unless(ha_files_write(HA_SAVED_MISSING_FILE, lines->data, lines->len, 0600));
+		(void) ha_files_write(HA_SAVED_MISSING_FILE, lines->data, lines->len, 0600, HA_FILE_WARN);
 	return named->data;
 }
 

@@ -99,7 +99,7 @@ rewrite_file(const ConfigVariable *line)
 	free(text);
 	if (!differs)
 		return false;
-	if (ha_files_edit(line->filename, result, strlen(result)))
+	if (ha_files_edit(line->filename, result, strlen(result), HA_FAULT_IGNORED))
 		return true;
 	ereport(WARNING, errcode_for_file_access(), errmsg("pg_haops: could not write \"%s\": %m", line->filename));
 	return false;

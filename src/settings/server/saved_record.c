@@ -110,7 +110,7 @@ ha_saved_record_note_locales(const char *list)
 	char *noted = read_locales(path);
 
 	if (noted == NULL || strcmp(noted, list) != 0)
-		ha_files_warn_unless(ha_files_write(path, list, strlen(list), 0600));
+		(void) ha_files_write(path, list, strlen(list), 0600, HA_FILE_WARN);
 	free(noted);
 }
 
@@ -182,7 +182,7 @@ is_in_file(const char *text)
 static void
 write_file(const char *text)
 {
-	if (!is_in_file(text) && !ha_files_write(HA_SAVED_FILE, text, strlen(text), 0600))
+	if (!is_in_file(text) && !ha_files_write(HA_SAVED_FILE, text, strlen(text), 0600, HA_FAULT_IGNORED))
 		ereport(LOG, errcode_for_file_access(), errmsg("pg_haops: could not write \"%s\": %m", HA_SAVED_FILE));
 }
 

@@ -73,6 +73,7 @@ static void
 write_folder(const char *folder, const ConfigVariable *settings, Order order)
 {
 	StringInfoData text;
+	HaFault fault;
 
 	initStringInfo(&text);
 	collects = false;
@@ -88,11 +89,12 @@ write_folder(const char *folder, const ConfigVariable *settings, Order order)
 	for (settings = ha_configuration_command_line(); settings != NULL && order != SETTINGS_LAST;
 		 settings = settings->next)
 		add_line(&text, settings->name, settings->value);
-	if (!ha_files_remove_tree(folder) || !ha_files_make_directory(psprintf("%s/global", folder), 0700) ||
-		!ha_files_copy("global/pg_control", psprintf("%s/global/pg_control", folder)) ||
-		!ha_files_write_line(folder, "PG_VERSION", PG_MAJORVERSION) ||
-		!ha_files_write(psprintf("%s/postgresql.conf", folder), text.data, text.len, 0600))
-		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write to \"%s\": %m", folder)));
+	if (!ha_files_remove_tree(folder, &fault) ||
+		!ha_files_make_directory(psprintf("%s/global", folder), 0700, &fault) ||
+		!ha_files_copy("global/pg_control", psprintf("%s/global/pg_control", folder), &fault) ||
+		!ha_files_write_line(folder, "PG_VERSION", PG_MAJORVERSION, &fault) ||
+		!ha_files_write(psprintf("%s/postgresql.conf", folder), text.data, text.len, 0600, &fault))
+		ereport(ERROR, (errcode_for_file_access(), errmsg("%s", fault.text)));
 }
 
 /* Why it did not start; NULL = it did. */
@@ -139,7 +141,7 @@ clean_up(int code, Datum folder)
 {
 	if (ha_child_runs(&child))
 		ha_child_stop(&child, 0);
-	ha_files_warn_unless(ha_files_remove_tree(DatumGetCString(folder)));
+	(void) ha_files_remove_tree(DatumGetCString(folder), HA_FILE_WARN);
 }
 
 static const char *

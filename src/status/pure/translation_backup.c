@@ -5,8 +5,6 @@
 
 const HaTranslation ha_translations_backup[] = {
 	/* These messages are about files and directories, and arise in several places. */
-	{"could not write \"%s\": %s", "无法写入 \"%1\"：%2"},
-	{"could not read \"%s\": %s", "无法读取 \"%1\"：%2"},
 	{"could not generate random numbers", "无法生成随机数"},
 	{"\"%s\" is missing", "\"%1\" 缺失"},
 	{"\"%s\" is missing or damaged", "\"%1\" 缺失或已损坏"},

@@ -99,7 +99,7 @@ const HaTranslation ha_translations_command[] = {
 	{"specify another file", "请指定其他文件"},
 	{"\"%s\" is not a pg_haops report, or could not be read", "\"%1\" 不是 pg_haops 的报告，或无法读取"},
 	{"the unsent report was saved in \"%s\"", "未发送的报告已保存到 \"%1\""},
-	{"could not write the report to %s: %s", "无法把报告写入 %1：%2"},
+	{"could not write the report to standard output: %s", "无法把报告写入标准输出：%1"},
 	{"--format must be html, markdown or json", "--format 必须是 html、markdown 或 json"},
 	{"--on-leader cannot be used with --through, because it applies to the member on this machine",
 	 "--on-leader 针对本机的成员，不能与 --through 同时使用"},

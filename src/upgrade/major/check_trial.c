@@ -83,10 +83,10 @@ write_needs(const HaNodeCheck *check, HaFault *fault)
 	bool ok;
 
 	if (needs.file == NULL)
-		return ha_fault(fault, NULL, "could not write file \"%s\": %s", path.text, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_WRITE, path.text);
 	ok = !check->has_databases || ha_work_visit_databases(check->local, check->login, write_database, &needs, fault);
 	if (fclose(needs.file) != 0 && ok)
-		return ha_fault(fault, NULL, "could not write file \"%s\": %s", path.text, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_WRITE, path.text);
 	return ok;
 }
 
@@ -197,7 +197,7 @@ read_problem(const HaNodeCheck *check, HaFault *fault)
 	bool ok;
 
 	if (text == NULL)
-		return ha_fault(fault, NULL, "could not read file \"%s\": %s", path.text, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_READ, path.text);
 	for (int i = 0; i < 4 && rest != NULL; i++)
 	{
 		char *field = strsep(&rest, "\t\n");
@@ -218,8 +218,8 @@ ha_check_by_trial(const HaNodeCheck *check, HaFault *fault)
 	bool had_folder = ha_files_exists(folder.text);
 	bool ok;
 
-	if (!ha_files_make_directory(folder.text, 0700))
-		return ha_fault(fault, NULL, "could not create directory \"%s\": %s", folder.text, strerror(errno));
+	if (!ha_files_make_directory(folder.text, 0700, fault))
+		return false;
 	ok = ha_work_remove(local, HA_WORK_TRIAL, fault) && create_directory(check, fault) && write_needs(check, fault) &&
 		run_trial(check, fault) && read_problem(check, fault);
 	(void) ha_work_remove(local, HA_WORK_TRIAL, HA_FAULT_IGNORED);

@@ -30,8 +30,7 @@
 static bool
 move(const char *from, const char *to, HaFault *fault)
 {
-	return !ha_files_exists(from) || rename(from, to) == 0 ||
-		ha_fault(fault, NULL, "could not move \"%s\" to \"%s\": %s", from, to, strerror(errno));
+	return !ha_files_exists(from) || ha_files_rename(from, to, fault);
 }
 
 static mode_t
@@ -145,9 +144,10 @@ move_out(const HaLocal *local, HaFault *fault)
 {
 	HaPath old = ha_work_path(local, HA_WORK_OLD);
 
-	if (!ha_files_make_directory(ha_path("%s/pg_stat_tmp", old.text).text, 0700) ||
-		chmod(old.text, directory_mode(local)) != 0 || !ha_files_sync_directory(ha_work_path(local, ".").text))
-		return ha_fault(fault, NULL, "could not create directory \"%s\": %s", old.text, strerror(errno));
+	if (!ha_files_make_directory(ha_path("%s/pg_stat_tmp", old.text).text, 0700, fault) ||
+		!(chmod(old.text, directory_mode(local)) == 0 || ha_file_fault(fault, HA_FILE_SET_PERMISSIONS, old.text)) ||
+		!ha_files_sync_directory(ha_work_path(local, ".").text, fault))
+		return false;
 	return move(ha_path("%s/global", local->data).text, ha_path("%s/global", old.text).text, fault) &&
 		ha_aside_out(local->data, old.text, fault) &&
 		move(ha_path("%s/" HA_PGDATA_SIGNAL_STANDBY, old.text).text,
@@ -241,15 +241,16 @@ move_back(const HaLocal *local, HaFault *fault)
 	HaPath global = ha_path("%s/global", old.text);
 	int major;
 
-	if (!ha_files_remove(ha_work_path(local, ".").text, HA_WORK_CONVERTED) || !ha_files_sync_directory(old.text))
-		return ha_fault(fault, NULL, "could not write to directory \"%s\": %s", old.text, strerror(errno));
+	if (!ha_files_remove(ha_work_path(local, ".").text, HA_WORK_CONVERTED, fault) ||
+		!ha_files_sync_directory(old.text, fault))
+		return false;
 	if (ha_pgdata_major(ha_work_path(local, HA_WORK_NEW).text, &major, HA_FAULT_IGNORED) && major != local->major &&
-		!ha_work_visit_tablespaces(old.text, major, ha_work_remove_tree, fault))
+		!ha_work_visit_tablespaces(old.text, major, ha_files_remove_tree, fault))
 		return false;
 	if (!move(ha_path("%s/pg_control.old", global.text).text, ha_path("%s/pg_control", global.text).text, fault))
 		return false;
-	if (!ha_files_sync_directory(global.text))
-		return ha_fault(fault, NULL, "could not write to directory \"%s\": %s", global.text, strerror(errno));
+	if (!ha_files_sync_directory(global.text, fault))
+		return false;
 	if (!ha_work_slots_unhide(local, fault) || !ha_aside_in(old.text, local->data, fault))
 		return false;
 	if (ha_files_exists(global.text))

@@ -51,7 +51,6 @@ extern bool ha_work_adapt_auto_conf(const char *path, int major, HaFault *fault)
 /* This function calls `visit` for each directory of that major version in the tablespaces of a data directory. */
 typedef bool (*HaTablespaceVisitor)(const char *directory, HaFault *fault);
 extern bool ha_work_visit_tablespaces(const char *data, int major, HaTablespaceVisitor visit, HaFault *fault);
-extern bool ha_work_remove_tree(const char *directory, HaFault *fault);
 
 /* ---- convert_login.c ---- */
 

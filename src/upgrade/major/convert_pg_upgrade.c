@@ -99,8 +99,8 @@ fail(const HaLocal *local, const char *what, const Report *report, const HaProce
 	char detail_bytes[380];
 	HaText detail = ha_text(detail_bytes, sizeof(detail_bytes));
 
-	if (ha_files_make_directory(logs.text, 0700) && ha_files_remove_tree(kept.text))
-		ha_files_warn_unless(ha_files_rename(ha_work_path(local, HA_WORK_NEW "/" OUTPUT_FOLDER).text, kept.text));
+	if (ha_files_make_directory(logs.text, 0700, HA_FAULT_IGNORED) && ha_files_remove_tree(kept.text, HA_FAULT_IGNORED))
+		(void) ha_files_rename(ha_work_path(local, HA_WORK_NEW "/" OUTPUT_FOLDER).text, kept.text, HA_FILE_WARN);
 	if (end->exit_code <= 0 || end->interrupted || report->text.length == 0)
 	{
 		return ha_fault(fault, NULL, "%s %s", what, ha_process_end_text(end).text);

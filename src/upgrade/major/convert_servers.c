@@ -105,7 +105,7 @@ remove_sockets(const HaLocal *local)
 	if (readlink(link.text, directory, sizeof(directory) - 1) == sizeof(directory) - 1 &&
 		strncmp(directory, SOCKETS_TEMPLATE, strcspn(SOCKETS_TEMPLATE, "X")) == 0 && lstat(directory, &about) == 0 &&
 		about.st_uid == geteuid())
-		ha_files_warn_unless(ha_files_remove_tree(directory));
+		(void) ha_files_remove_tree(directory, HA_FILE_WARN);
 	ha_files_discard(link.text);
 }
 
@@ -211,8 +211,10 @@ ha_work_servers_begin(HaWorkServers *servers, HaFault *fault)
 	servers->watcher = 0;
 	servers->login.port = HA_WORK_PORT;
 	snprintf(sockets, sizeof(servers->login.directory), SOCKETS_TEMPLATE);
-	if (!ha_files_make_directory(scratch.text, 0700) || !start_watcher(servers))
-		return ha_fault(fault, NULL, "could not prepare directory \"%s\": %s", scratch.text, strerror(errno));
+	if (!ha_files_make_directory(scratch.text, 0700, fault))
+		return false;
+	if (!start_watcher(servers))
+		return ha_fault(fault, NULL, "cannot use directory \"%s\": %s", scratch.text, strerror(errno));
 	remove_sockets(servers->local);
 	if (mkdtemp(sockets) == NULL || symlink(sockets, ha_work_path(servers->local, SOCKETS_LINK).text) != 0)
 		return ha_fault(fault, NULL, "could not create a socket directory in \"/tmp\": %s", strerror(errno));
@@ -259,7 +261,7 @@ ha_work_server_start(const HaWorkServers *servers, const char *name, HaFault *fa
 	const char *const argv[] = {pg_ctl.text, "start", "--silent", "--timeout=600", "-D", directory.text, "-l", log.text,
 								"-o",		 "-b",	  NULL};
 
-	ha_files_warn_unless(ha_files_make_directory(logs.text, 0700));
+	(void) ha_files_make_directory(logs.text, 0700, HA_FILE_WARN);
 	if (ha_work_run(&(HaProcessJob){argv, .directory = scratch.text, .limit_us = HA_WORK_STEP_LIMIT_US}, fault))
 		return true;
 	snprintf(fault->hint, sizeof(fault->hint), "see \"%.400s\"", log.text);

@@ -62,10 +62,9 @@ move_slot(const HaLocal *local, const char *from, const char *to, const char *sl
 	HaPath source = ha_path("%s/%s", ha_work_path(local, from).text, slot);
 	HaPath folder = ha_work_path(local, to);
 
-	return (ha_files_make_directory(folder.text, 0700) &&
-			rename(source.text, ha_path("%s/%s", folder.text, slot).text) == 0 &&
-			ha_files_sync_directory(folder.text)) ||
-		ha_fault(fault, NULL, "could not move \"%s\" to \"%s\": %s", source.text, folder.text, strerror(errno));
+	return ha_files_make_directory(folder.text, 0700, fault) &&
+		ha_files_rename(source.text, ha_path("%s/%s", folder.text, slot).text, fault) &&
+		ha_files_sync_directory(folder.text, fault);
 }
 
 bool
@@ -178,7 +177,7 @@ create_slot(const HaWorkServers *servers, const PGresult *slots, int row, HaFaul
 						 NULL, 0, &why))
 		return lose(servers, name, ha_path("it could not be created: %s", why.text).text, fault);
 	if (ha_work_has(servers->local, ha_path(HIDDEN "/%s/" HA_LOCAL_OWN_SLOT, name).text))
-		ha_files_warn_unless(ha_files_write_line(created.text, HA_LOCAL_OWN_SLOT, ""));
+		(void) ha_files_write_line(created.text, HA_LOCAL_OWN_SLOT, "", HA_FILE_WARN);
 	return true;
 }
 

@@ -18,12 +18,6 @@
 #define UNARCHIVED HA_LOCAL_STATE "/unarchived_wal"
 #define READY ".ready"
 
-static bool
-failed(const char *from, const char *to, HaFault *fault)
-{
-	return ha_fault(fault, NULL, "could not move \"%s\" to \"%s\": %s", from, to, strerror(errno));
-}
-
 /* ---- Settings ---- */
 
 bool
@@ -48,37 +42,43 @@ belongs_to_wal(const char *name)
 }
 
 /* The new pg_wal has one segment and empty folders. A repeated call finds what the last one has left. */
-static bool
-copy_entry(const char *from, const char *to)
+[[nodiscard]] static bool
+copy_entry(const char *from, const char *to, HaFault *fault)
 {
 	struct stat about;
 
 	if (stat(from, &about) != 0)
-		return false;
+		return ha_file_fault(fault, HA_FILE_ACCESS, from);
 	if (S_ISDIR(about.st_mode))
-		return ha_files_make_directory(to, about.st_mode & 0777);
-	return ha_files_remove_tree(to) && ha_files_copy(from, to);
+		return ha_files_make_directory(to, about.st_mode & 0777, fault);
+	return ha_files_remove_tree(to, fault) && ha_files_copy(from, to, fault);
 }
 
 static bool
 transfer_wal(const char *from, const char *to, bool copies, HaFault *fault)
 {
-	DIR *directory = ha_files_make_directory(to, 0700) ? opendir(from) : NULL;
+	DIR *directory;
 	bool ok = true;
 
+	if (!ha_files_make_directory(to, 0700, fault))
+		return false;
+	directory = opendir(from);
 	if (directory == NULL)
-		return failed(from, to, fault);
+		return ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, from);
 	for (const struct dirent *entry; ok && (entry = readdir(directory)) != NULL;)
 	{
 		HaPath source = ha_path("%s/%s", from, entry->d_name);
 		HaPath target = ha_path("%s/%s", to, entry->d_name);
 
-		if (belongs_to_wal(entry->d_name))
-			ok = (copies ? copy_entry(source.text, target.text) : rename(source.text, target.text) == 0) ||
-				failed(source.text, target.text, fault);
+		if (!belongs_to_wal(entry->d_name))
+			continue;
+		if (copies)
+			ok = copy_entry(source.text, target.text, fault);
+		else
+			ok = ha_files_rename(source.text, target.text, fault);
 	}
 	closedir(directory);
-	return ok && ((ha_files_sync_directory(to) && ha_files_sync_directory(from)) || failed(from, to, fault));
+	return ok && ha_files_sync_directory(to, fault) && ha_files_sync_directory(from, fault);
 }
 
 /* A link or a mount point stays where it is, and only its content changes. */
@@ -95,8 +95,7 @@ swap_wal_content(const HaLocal *local, HaFault *fault)
 		(!transfer_wal(wal.text, ha_path("%s/" OLD_WAL, local->data).text, false, fault) ||
 		 !ha_work_write(ha_work_path(local, WAL_MOVED).text, "", fault)))
 		return false;
-	return transfer_wal(new.text, wal.text, true, fault) &&
-		(rename(new.text, copied.text) == 0 || failed(new.text, copied.text, fault));
+	return transfer_wal(new.text, wal.text, true, fault) && ha_files_rename(new.text, copied.text, fault);
 }
 
 bool
@@ -113,8 +112,8 @@ ha_convert_swap(const HaLocal *local, const char *programs, HaFault *fault)
 		!ha_work_write(ha_work_path(local, HA_WORK_SWAP_BEGUN).text, "", fault))
 		return false;
 	version = ha_path("%d\n", major);
-	if (!ha_files_edit(version_file.text, version.text, strlen(version.text)))
-		return ha_fault(fault, NULL, "could not write file \"%s\": %s", version_file.text, strerror(errno));
+	if (!ha_files_edit(version_file.text, version.text, strlen(version.text), fault))
+		return false;
 
 	/* The control file arrives last, and no server starts without it. */
 	return ha_convert_settings(local, programs, fault) && swap_wal_content(local, fault) &&
@@ -130,9 +129,9 @@ keep_file(const char *wal, const char *folder, const char *name, HaFault *fault)
 	HaPath to = ha_path("%s/%s", folder, name);
 
 	return !ha_files_exists(from.text) ||
-		(ha_files_make_directory(folder, 0700) && ha_files_remove_tree(to.text) &&
-		 (link(from.text, to.text) == 0 || ha_files_copy(from.text, to.text)) && ha_files_sync_directory(folder)) ||
-		failed(from.text, to.text, fault);
+		(ha_files_make_directory(folder, 0700, fault) && ha_files_remove_tree(to.text, fault) &&
+		 (link(from.text, to.text) == 0 || ha_files_copy(from.text, to.text, fault)) &&
+		 ha_files_sync_directory(folder, fault));
 }
 
 /* The new server must not archive these files, because an archive may refuse the WAL of another system. */
@@ -177,8 +176,8 @@ clear_old(const HaLocal *local, HaFault *fault)
 	if (!ha_work_has(local, HA_WORK_SWAP_BEGUN) || ha_work_has(local, HA_WORK_NEW "/global"))
 		return ha_fault(fault, NULL, "the conversion of \"%s\" is not complete", local->data);
 	return ha_pgdata_major(old.text, &major, fault) && keep_unarchived(local, wal.text, fault) &&
-		ha_work_visit_tablespaces(old.text, major, ha_work_remove_tree, fault) &&
-		(rename(old.text, trash.text) == 0 || failed(old.text, trash.text, fault));
+		ha_work_visit_tablespaces(old.text, major, ha_files_remove_tree, fault) &&
+		ha_files_rename(old.text, trash.text, fault);
 }
 
 bool
@@ -186,7 +185,7 @@ ha_convert_clear(const HaLocal *upgraded, HaFault *fault)
 {
 	return ha_work_remove(upgraded, TRASH, fault) &&
 		(!ha_work_has(upgraded, HA_WORK_OLD) || clear_old(upgraded, fault)) &&
-		ha_work_remove_tree(ha_path("%s/" OLD_WAL, upgraded->data).text, fault) &&
+		ha_files_remove_tree(ha_path("%s/" OLD_WAL, upgraded->data).text, fault) &&
 		ha_work_remove(upgraded, TRASH, fault) && ha_work_remove(upgraded, HA_WORK_NEW, fault) &&
 		ha_work_remove(upgraded, HA_WORK_SCRATCH, fault) && ha_work_remove(upgraded, HA_WORK_LOG, fault);
 }
@@ -198,8 +197,8 @@ ha_convert_discard(const HaLocal *local, HaFault *fault)
 	HaPath global = ha_path("%s/global", local->data);
 
 	ha_command_say("removing this node's old data");
-	if (!ha_files_remove(global.text, "pg_control") || !ha_files_sync_directory(global.text) ||
-		!ha_files_empty(ha_path("%s/base", local->data).text))
-		return ha_fault(fault, NULL, "could not remove the old data in \"%s\": %s", local->data, strerror(errno));
-	return ha_work_visit_tablespaces(local->data, local->major, ha_work_remove_tree, fault);
+	if (!ha_files_remove(global.text, "pg_control", fault) || !ha_files_sync_directory(global.text, fault) ||
+		!ha_files_empty(ha_path("%s/base", local->data).text, fault))
+		return ha_fault_prefix(fault, "could not remove the old data in \"%s\": ", local->data);
+	return ha_work_visit_tablespaces(local->data, local->major, ha_files_remove_tree, fault);
 }

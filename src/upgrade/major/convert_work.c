@@ -62,23 +62,15 @@ ha_work_has(const HaLocal *local, const char *name)
 }
 
 bool
-ha_work_remove_tree(const char *directory, HaFault *fault)
-{
-	return ha_files_remove_tree(directory) ||
-		ha_fault(fault, NULL, "could not remove \"%s\": %s", directory, strerror(errno));
-}
-
-bool
 ha_work_remove(const HaLocal *local, const char *name, HaFault *fault)
 {
-	return ha_work_remove_tree(ha_work_path(local, name).text, fault);
+	return ha_files_remove_tree(ha_work_path(local, name).text, fault);
 }
 
 bool
 ha_work_write(const char *path, const char *text, HaFault *fault)
 {
-	return ha_files_write(path, text, strlen(text), 0600) ||
-		ha_fault(fault, NULL, "could not write file \"%s\": %s", path, strerror(errno));
+	return ha_files_write(path, text, strlen(text), 0600, fault);
 }
 
 bool

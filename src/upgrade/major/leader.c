@@ -113,8 +113,8 @@ pause_failover(HaMajor *major, HaFault *fault)
 
 	if (major->leader.config.paused)
 		return true;
-	if (!ha_files_write(ha_path("%s/" HA_LOCAL_RESUME, major->local.state).text, "", 0, 0600))
-		return ha_fault(fault, NULL, "could not write to \"%s\": %s", major->local.state, strerror(errno));
+	if (!ha_files_write(ha_path("%s/" HA_LOCAL_RESUME, major->local.state).text, "", 0, 0600, fault))
+		return false;
 	return ha_contact_request(&reach->contact, major->leader.term, &(HaRequest){.kind = HA_REQUEST_PAUSE},
 							  &(HaReply){0}, reach->limit_us, fault);
 }
@@ -193,7 +193,7 @@ begin_generation(const HaMajor *major, HaFault *fault)
 	if (error == HA_STORE_OK && ha_history_generation(&hard.history) != progress->tli)
 	{
 		begun = ha_generation_begin(&hard, progress->tli, progress->last_lsn, progress->system_id);
-		(void) ha_watermark_remove(major->local.state);
+		(void) ha_watermark_remove(major->local.state, HA_FAULT_IGNORED);
 		error = begun ? ha_store_save(&store, &hard) : HA_STORE_OK;
 	}
 	ha_store_close(&store);
@@ -309,7 +309,7 @@ ha_major_undo_leader(HaMajor *major, HaFault *fault)
 		!ha_contact_request(&reach->contact, 0, &(HaRequest){.kind = HA_REQUEST_RESUME}, &(HaReply){0}, reach->limit_us,
 							fault))
 		return false;
-	ha_files_warn_unless(ha_files_remove(major->local.state, HA_LOCAL_RESUME));
+	(void) ha_files_remove(major->local.state, HA_LOCAL_RESUME, HA_FILE_WARN);
 	ha_progress_remove(major->local.data, &major->progress);
 	ha_command_say("the cluster runs PostgreSQL %d as before", major->local.major);
 	return true;

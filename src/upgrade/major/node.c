@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "backup/major_upgrade.h"
+#include "common/file_fault.h"
 #include "manager/launch.h"
 #include "manager/running.h"
 #include "common/clock.h"
@@ -30,7 +31,7 @@ open_between_versions(HaMajor *major, HaFault *fault)
 
 	*local = major->reach->local;
 	if (realpath(major->reach->local.data, local->data) == NULL)
-		return ha_fault(fault, NULL, "could not access \"%s\": %s", major->reach->local.data, strerror(errno));
+		return ha_file_fault(fault, HA_FILE_ACCESS, major->reach->local.data);
 	snprintf(local->config, sizeof(local->config), "%s",
 			 places->config != NULL ? places->config : progress->config.text);
 	snprintf(local->programs, sizeof(local->programs), "%s", progress->old_programs.text);
@@ -65,7 +66,7 @@ ha_major_lock(const HaMajor *major, HaFault *fault)
 		return true;
 	if (fd >= 0)
 		return ha_fault(fault, "wait for that command to finish", "another major upgrade is running on this node");
-	return ha_fault(fault, NULL, "could not open \"%s\": %s", path.text, strerror(errno));
+	return ha_file_fault(fault, HA_FILE_OPEN, path.text);
 }
 
 bool

@@ -56,10 +56,11 @@ ha_progress_read(const char *data, HaMajorProgress *progress, HaFault *fault)
 		ha_fault(fault, NULL, "could not read the progress of the unfinished upgrade in \"%s\"", folder_of(data).text);
 }
 
-static bool
-write_line(const char *data, const char *name, const char *text)
+[[nodiscard]] static bool
+write_line(const char *data, const char *name, const char *text, HaFault *fault)
 {
-	return strcmp(read_line(data, name).text, text) == 0 || ha_files_write_line(folder_of(data).text, name, text);
+	return strcmp(read_line(data, name).text, text) == 0 ||
+		ha_files_write_line(folder_of(data).text, name, text, fault);
 }
 
 bool
@@ -67,17 +68,18 @@ ha_progress_write(const char *data, HaMajorProgress *progress, HaMajorStep step,
 {
 	HaPath folder = folder_of(data);
 
-	if (!ha_files_make_directory(folder.text, 0700) ||
-		!ha_files_sync_directory(ha_path("%s/" HA_LOCAL_STATE, data).text) ||
-		!write_line(data, "old_programs", progress->old_programs.text) ||
-		!write_line(data, "new_programs", progress->new_programs.text) ||
-		!write_line(data, "data", progress->data.text) || !write_line(data, "config", progress->config.text) ||
-		!write_line(data, "server_log", progress->log.text) ||
-		!write_line(data, "system_id", ha_path("%" PRIu64, progress->system_id).text) ||
-		!write_line(data, "timeline", ha_path("%u", progress->tli).text) ||
-		!write_line(data, "last_lsn", ha_path("%" PRIu64, progress->last_lsn).text) ||
-		!write_line(data, "step", step_names[step]))
-		return ha_fault(fault, NULL, "could not write to \"%s\": %s", folder.text, strerror(errno));
+	if (!ha_files_make_directory(folder.text, 0700, fault) ||
+		!ha_files_sync_directory(ha_path("%s/" HA_LOCAL_STATE, data).text, fault) ||
+		!write_line(data, "old_programs", progress->old_programs.text, fault) ||
+		!write_line(data, "new_programs", progress->new_programs.text, fault) ||
+		!write_line(data, "data", progress->data.text, fault) ||
+		!write_line(data, "config", progress->config.text, fault) ||
+		!write_line(data, "server_log", progress->log.text, fault) ||
+		!write_line(data, "system_id", ha_path("%" PRIu64, progress->system_id).text, fault) ||
+		!write_line(data, "timeline", ha_path("%u", progress->tli).text, fault) ||
+		!write_line(data, "last_lsn", ha_path("%" PRIu64, progress->last_lsn).text, fault) ||
+		!write_line(data, "step", step_names[step], fault))
+		return false;
 	progress->step = step;
 	return true;
 }
@@ -88,7 +90,7 @@ ha_progress_remove(const char *data, HaMajorProgress *progress)
 	HaPath folder = folder_of(data);
 
 	for (size_t i = 0; i < sizeof(file_names) / sizeof(file_names[0]); i++)
-		ha_files_warn_unless(ha_files_remove(folder.text, file_names[i]));
+		(void) ha_files_remove(folder.text, file_names[i], HA_FILE_WARN);
 	(void) rmdir(folder.text);
 	progress->step = HA_MAJOR_NONE;
 }

@@ -163,8 +163,8 @@ switch_version(HaMajor *major, HaFault *fault)
 
 	if (!ha_major_stop(major, fault))
 		return false;
-	if (!ha_files_edit(ha_path("%s/PG_VERSION", local->data).text, line.text, strlen(line.text)))
-		return ha_fault(fault, NULL, "could not write PG_VERSION in \"%s\": %s", local->data, strerror(errno));
+	if (!ha_files_edit(ha_path("%s/PG_VERSION", local->data).text, line.text, strlen(line.text), fault))
+		return false;
 	return ha_convert_settings(local, major->programs.text, fault) &&
 		ha_layout_switch(local, major->programs.text, fault) &&
 		ha_local_note_request(local, HA_EV_OFFLINE_MAJOR, ha_path("%d", major->version).text, NULL, fault);

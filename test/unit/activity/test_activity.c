@@ -35,7 +35,7 @@ static int
 tear_down(void **state)
 {
 	(void) state;
-	return !ha_files_remove_tree(directory.text);
+	return !ha_files_remove_tree(directory.text, HA_FAULT_IGNORED);
 }
 
 /* Intervals `first` to `last`, each with `rows` statements of one call. */
@@ -111,7 +111,7 @@ damage_costs_only_its_block(void **state)
 	for (size_t at = 0; at < size; at++)
 	{
 		data[at] ^= 0x10;
-		assert_true(ha_files_write(path.text, data, size, 0600));
+		assert_true(ha_files_write(path.text, data, size, 0600, HA_FAULT_IGNORED));
 		assert_int_equal(calls(0, 9, NULL), 2);
 		data[at] ^= 0x10;
 

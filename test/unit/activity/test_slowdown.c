@@ -44,7 +44,7 @@ static int
 tear_down(void **state)
 {
 	(void) state;
-	return directory.text[0] != '\0' && !ha_files_remove_tree(directory.text);
+	return directory.text[0] != '\0' && !ha_files_remove_tree(directory.text, HA_FAULT_IGNORED);
 }
 
 static void

@@ -23,7 +23,7 @@ setup(void **state)
 	(void) state;
 	folder_make(&folder);
 	snprintf(path, sizeof(path), "%s/key", folder.path);
-	return ha_key_write(path, &first) ? 0 : -1;
+	return ha_key_write(path, &first, HA_FAULT_IGNORED) ? 0 : -1;
 }
 
 static int
@@ -93,13 +93,13 @@ test_cut_off(void **state)
 	snprintf(old, sizeof(old), "%s.old", path);
 	assert_int_equal(ha_keyring_read(path, &ring), HA_KEY_OK);
 	assert_true(ha_keyring_step(path, HA_KEY_KEEP, &second, &ring, &fault));
-	assert_true(ha_key_write(old, &first));
+	assert_true(ha_key_write(old, &first, HA_FAULT_IGNORED));
 	assert_holds(&ring, &first, &second, &second);
 	assert_false(ha_keyring_step(path, HA_KEY_USE, &third, &ring, &fault));
 	assert_false(ha_keyring_step(path, HA_KEY_KEEP, &none, &ring, &fault));
 	assert_true(ha_keyring_may_follow(&ring, &first) && ha_keyring_may_follow(&ring, &second));
 	assert_false(ha_keyring_may_follow(&ring, &(HaKey){{3}}));
-	assert_true(ha_key_write(path, &second));
+	assert_true(ha_key_write(path, &second, HA_FAULT_IGNORED));
 	assert_int_equal(ha_keyring_read(path, &ring), HA_KEY_OK);
 	assert_true(ring.begun);
 	assert_holds(&ring, &second, &first, &second);

@@ -45,7 +45,7 @@ static int
 clean(void **state)
 {
 	(void) state;
-	return ha_files_remove_tree(directory) ? 0 : -1;
+	return ha_files_remove_tree(directory, HA_FAULT_IGNORED) ? 0 : -1;
 }
 
 static void
@@ -67,14 +67,14 @@ static void
 test_no_file(void **state)
 {
 	(void) state;
-	(void) ha_files_remove(directory, "events");
+	(void) ha_files_remove(directory, "events", HA_FAULT_IGNORED);
 	assert_int_equal(ha_spool_read(path, back, &fault), 0);
 }
 
 static void
 refused(const char *bytes, size_t count)
 {
-	assert_true(ha_files_write(path, bytes, count, 0600));
+	assert_true(ha_files_write(path, bytes, count, 0600, HA_FAULT_IGNORED));
 	fault.text[0] = '\0';
 	assert_int_equal(ha_spool_read(path, back, &fault), -1);
 	assert_non_null(strstr(fault.text, "damaged"));

@@ -57,7 +57,7 @@ teardown(void **state)
 {
 	(void) state;
 	crew_end();
-	assert_true(ha_files_remove_tree(folder.path));
+	assert_true(ha_files_remove_tree(folder.path, HA_FAULT_IGNORED));
 	return 0;
 }
 

@@ -141,7 +141,7 @@ test_file(void **state)
 	text = ha_files_read(path, 1024, NULL);
 	assert_non_null(strstr(text, "a = 1\n"));
 	free(text);
-	assert_true(ha_files_remove_tree(folder.path));
+	assert_true(ha_files_remove_tree(folder.path, HA_FAULT_IGNORED));
 }
 
 static void
@@ -167,7 +167,7 @@ test_unset(void **state)
 	text = ha_files_read(path, 1024, NULL);
 	assert_string_equal(text, "# port\nport_x = 2\nwork_mem=1");
 	free(text);
-	assert_true(ha_files_remove_tree(folder.path));
+	assert_true(ha_files_remove_tree(folder.path, HA_FAULT_IGNORED));
 }
 
 static void

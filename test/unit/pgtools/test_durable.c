@@ -61,7 +61,7 @@ static int
 remove_data(void **state)
 {
 	(void) state;
-	return ha_files_remove_tree(place) ? 0 : 1;
+	return ha_files_remove_tree(place, HA_FAULT_IGNORED) ? 0 : 1;
 }
 
 /* Descriptors that are open: none may be left. */

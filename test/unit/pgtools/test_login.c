@@ -86,7 +86,7 @@ test_passfile(void **state)
 	assert_int_equal(about.st_mode & 0777, 0600);
 	assert_false(ha_login_write_passfile("/no/such/directory", &key, NULL, &fault));
 	assert_null(strstr(fault.text, wanted));
-	assert_true(ha_files_remove_tree(folder.path));
+	assert_true(ha_files_remove_tree(folder.path, HA_FAULT_IGNORED));
 }
 
 static const char *

@@ -169,7 +169,7 @@ put(const Folder *folder, const char *name, const char *text)
 	char path[PATH_MAX];
 
 	assert_true(ha_files_path(path, folder->path, name));
-	assert_true(ha_files_write(path, text, strlen(text), 0600));
+	assert_true(ha_files_write(path, text, strlen(text), 0600, HA_FAULT_IGNORED));
 }
 
 /* postmaster.pid: another process of that number, which works elsewhere, is no postmaster of ours. */
@@ -201,7 +201,7 @@ test_postmaster(void **state)
 	ha_pgdata_postmaster(folder.path, &postmaster);
 	assert_int_equal(postmaster.pid, 0);
 	assert_false(ha_pgdata_in_use(folder.path, &pid));
-	assert_true(ha_files_remove_tree(folder.path));
+	assert_true(ha_files_remove_tree(folder.path, HA_FAULT_IGNORED));
 }
 
 static void
@@ -224,13 +224,13 @@ test_directory(void **state)
 
 	assert_int_equal(ha_pgdata_tli_max(folder.path, 3), 3);
 	assert_true(ha_files_path(path, folder.path, "pg_wal"));
-	assert_true(ha_files_make_directory(path, 0700));
+	assert_true(ha_files_make_directory(path, 0700, HA_FAULT_IGNORED));
 	put(&folder, "pg_wal/0000000A.history", "");
 	put(&folder, "pg_wal/00000009.history", "");
 	put(&folder, "pg_wal/0000000B.history.new", "");
 	assert_int_equal(ha_pgdata_tli_max(folder.path, 3), 10);
 	assert_int_equal(ha_pgdata_tli_max(folder.path, 12), 12);
-	assert_true(ha_files_remove_tree(folder.path));
+	assert_true(ha_files_remove_tree(folder.path, HA_FAULT_IGNORED));
 }
 
 int

@@ -33,8 +33,8 @@ put(const char *directory, const char *name, const char *text)
 	assert_true(ha_files_path(path, directory, name));
 	memcpy(parent, path, sizeof(parent));
 	*strrchr(parent, '/') = '\0';
-	assert_true(ha_files_make_directory(parent, 0700));
-	assert_true(ha_files_write(path, text, strlen(text), 0600));
+	assert_true(ha_files_make_directory(parent, 0700, HA_FAULT_IGNORED));
+	assert_true(ha_files_write(path, text, strlen(text), 0600, HA_FAULT_IGNORED));
 }
 
 static bool
@@ -83,7 +83,7 @@ static int
 tear_down(void **state)
 {
 	(void) state;
-	return ha_files_remove_tree(folder.path) ? 0 : -1;
+	return ha_files_remove_tree(folder.path, HA_FAULT_IGNORED) ? 0 : -1;
 }
 
 static void
@@ -165,8 +165,8 @@ test_cut_off(void **state)
 		check_in("new");
 		put(data, "base/1/1", "old");
 		put(data, "global/pg_control", "control");
-		assert_true(ha_files_remove_tree(work));
-		assert_true(ha_files_remove(data, "backup_label"));
+		assert_true(ha_files_remove_tree(work, HA_FAULT_IGNORED));
+		assert_true(ha_files_remove(data, "backup_label", HA_FAULT_IGNORED));
 	}
 }
 
@@ -238,7 +238,7 @@ test_keep(void **state)
 
 	/* pg_rewind has overwritten one and removed another. */
 	put(data, "pg_wal/000000020000000000000004", "overwritten");
-	assert_true(ha_files_remove(data, "pg_wal/000000020000000000000005"));
+	assert_true(ha_files_remove(data, "pg_wal/000000020000000000000005", HA_FAULT_IGNORED));
 	assert_true(ha_lost_restore(folder.path, lost.name, data, &fault));
 	assert_true(has(data, "pg_wal/000000020000000000000004", "fork") &&
 				has(data, "pg_wal/000000020000000000000005", "end"));

@@ -51,11 +51,11 @@ allows_rewind(Dump dump)
 	folder_make(&folder);
 	snprintf(local.programs, sizeof(local.programs), "%s", folder.path);
 	folder_write(folder_file(&folder, "pg_waldump"), script.text, strlen(script.text), 0700);
-	assert_true(ha_files_make_directory(folder_file(&folder, "pg_wal"), 0700));
+	assert_true(ha_files_make_directory(folder_file(&folder, "pg_wal"), 0700, HA_FAULT_IGNORED));
 	folder_write(folder_file(&folder, "pg_wal/000000010000000000000001"), "", 0, 0600);
 	fault = (HaFault){.text = ""};
 	allowed = ha_hints_check(&(HaHints){&local, folder.path, 16 * 1024 * 1024, &hard, &leader}, &divergence, &fault);
-	assert_true(ha_files_remove_tree(folder.path));
+	assert_true(ha_files_remove_tree(folder.path, HA_FAULT_IGNORED));
 	return allowed;
 }
 

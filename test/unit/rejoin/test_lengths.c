@@ -26,7 +26,7 @@ put(const char *name, const char *text)
 
 	memcpy(parent, path, strlen(path) + 1);
 	*strrchr(parent, '/') = '\0';
-	assert_true(ha_files_make_directory(parent, 0700));
+	assert_true(ha_files_make_directory(parent, 0700, HA_FAULT_IGNORED));
 	folder_write(path, text, strlen(text), 0600);
 }
 
@@ -44,7 +44,7 @@ set_up(void **state)
 	(void) state;
 	folder_make(&folder);
 	folder_make(&elsewhere);
-	assert_true(ha_files_make_directory(folder_file(&folder, "pg_tblspc"), 0700));
+	assert_true(ha_files_make_directory(folder_file(&folder, "pg_tblspc"), 0700, HA_FAULT_IGNORED));
 	assert_int_equal(symlink(elsewhere.path, folder_file(&folder, "pg_tblspc/16384")), 0);
 	put("global/1262", "12345678");
 	put("base/5/1259", "12345678");
@@ -59,8 +59,8 @@ static int
 tear_down(void **state)
 {
 	(void) state;
-	assert_true(ha_files_remove_tree(folder.path));
-	assert_true(ha_files_remove_tree(elsewhere.path));
+	assert_true(ha_files_remove_tree(folder.path, HA_FAULT_IGNORED));
+	assert_true(ha_files_remove_tree(elsewhere.path, HA_FAULT_IGNORED));
 	return 0;
 }
 

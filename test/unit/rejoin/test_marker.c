@@ -47,7 +47,7 @@ test_round_trip(void **state)
 	assert_true(ha_marker_remove(folder.path, &fault));
 	assert_true(ha_marker_read(folder.path, &back, &there, &fault));
 	assert_false(there);
-	assert_true(ha_files_remove_tree(folder.path));
+	assert_true(ha_files_remove_tree(folder.path, HA_FAULT_IGNORED));
 }
 
 /* A marker that can't be understood is there all the same: the directory is not whole. */
@@ -85,7 +85,7 @@ test_damaged(void **state)
 		assert_true(there);
 		assert_true(fault.text[0] != '\0');
 	}
-	assert_true(ha_files_remove_tree(folder.path));
+	assert_true(ha_files_remove_tree(folder.path, HA_FAULT_IGNORED));
 }
 
 int

@@ -42,7 +42,8 @@ put(int where, const char *name, const char *text)
 	assert_true(ha_files_path(file, path[where], name));
 	memcpy(parent, file, sizeof(parent));
 	*strrchr(parent, '/') = '\0';
-	assert_true(ha_files_make_directory(parent, 0700) && ha_files_write(file, text, strlen(text), 0600));
+	assert_true(ha_files_make_directory(parent, 0700, HA_FAULT_IGNORED) &&
+				ha_files_write(file, text, strlen(text), 0600, HA_FAULT_IGNORED));
 }
 
 static bool
@@ -96,7 +97,7 @@ static int
 tear_down(void **state)
 {
 	(void) state;
-	return ha_files_remove_tree(folder.path) ? 0 : -1;
+	return ha_files_remove_tree(folder.path, HA_FAULT_IGNORED) ? 0 : -1;
 }
 
 /* As pg_basebackup does by what it is told. */
@@ -108,7 +109,7 @@ copy(void)
 
 	/* E34: not while the folder of another version would go with the old one. */
 	assert_false(ha_places_map(path[DATA], path[CLONE], &clone, &fault));
-	assert_true(ha_files_path(wanted, path[SPACE], "PG_14_1") && ha_files_remove_tree(wanted));
+	assert_true(ha_files_path(wanted, path[SPACE], "PG_14_1") && ha_files_remove_tree(wanted, HA_FAULT_IGNORED));
 
 	assert_true(ha_places_map(path[DATA], path[CLONE], &clone, &fault));
 	assert_int_equal(clone.mapping_count, 1);

@@ -23,14 +23,14 @@ test_unlogged_rows(void **state)
 	{
 		HaPath data = ha_path("%s/%s", folder.path, names[i]);
 
-		assert_true(ha_files_make_directory(ha_path("%s/base/5", data.text).text, 0700));
+		assert_true(ha_files_make_directory(ha_path("%s/base/5", data.text).text, 0700, HA_FAULT_IGNORED));
 		folder_write(ha_path("%s/base/5/16384_init", data.text).text, "", 0, 0600);
 		assert_int_equal(ha_create_count_unlogged(data.text, false), 1);
 		assert_int_equal(ha_create_count_unlogged(data.text, true), 0);
 		folder_write(ha_path("%s/base/5/16384", data.text).text, "row", 3, 0600);
 		assert_int_equal(ha_create_count_unlogged(data.text, true), 1);
 	}
-	assert_true(ha_files_remove_tree(folder.path));
+	assert_true(ha_files_remove_tree(folder.path, HA_FAULT_IGNORED));
 }
 
 int

@@ -44,6 +44,8 @@ test_parts(void **state)
 	assert_chinese("hot_standby is off; there are more differences", "hot_standby 已关闭；还有其他差异");
 	assert_chinese("n1: start the server; if it stopped unexpectedly or does not start, see its log",
 				   "n1: 启动服务器；如果是意外停止或无法启动，请查看日志");
+	assert_chinese("could not replace the contents of \"a\": could not remove \"a/b\": Permission denied",
+				   "无法替换 \"a\" 的内容：无法删除 \"a/b\"：权限不足");
 	assert_chinese("FATAL: unknown; 100%s %1 unknown", "FATAL: unknown; 100%s %1 unknown");
 	assert_chinese("", "");
 }
