@@ -138,9 +138,9 @@ const HaTranslation ha_translations_common[] = {
 	{"replace that witness", "请更换该见证节点"},
 
 	/* These are the reasons for which a connection between members fails. */
-	{"the two sides have no peer protocol version in common", "双方没有共同支持的成员通信协议版本"},
+	{"the two sides have no peer protocol version in common: stop all members to upgrade",
+	 "双方没有共同支持的成员通信协议版本：请停止所有成员后升级"},
 	{"the two sides belong to different clusters", "双方属于不同的集群"},
-	{"the two sides have different PostgreSQL system identifiers", "双方的 PostgreSQL 系统标识符不同"},
 	{"a different member listens at this address, or both sides have the same member number",
 	 "监听该地址的是另一个成员，或双方的成员编号相同"},
 	{"too many pg_haops commands are connected", "同时连接的 pg_haops 命令过多"},
@@ -155,8 +155,6 @@ const HaTranslation ha_translations_common[] = {
 	{"the peer sent an unexpected message", "对端发送了非预期的消息"},
 	{"the connection was refused for a reason that this version of pg_haops does not know",
 	 "连接被拒绝，当前版本的 pg_haops 无法识别其原因"},
-	{"the peer runs an older pg_haops with peer protocol 1: stop all members to upgrade",
-	 "对端运行旧版 pg_haops（成员通信协议版本 1）：请停止所有成员后升级"},
 	{"two processes claim to be member number %u, from %s (run %llu) and from %s (run %llu): one is a copy and must "
 	 "be removed",
 	 "有两个进程自称 %1 号成员，分别来自 %2（运行编号 %3）和 %4（运行编号 %5）：其中一个是复制出来的，必须移除"},
@@ -183,9 +181,9 @@ const HaTranslation ha_translations_common[] = {
 	 "主库的配置文件有错误：其服务器将无法再次启动"},
 	{"a key rotation is not finished: run pg_haops rotate-key, then copy the new key",
 	 "密钥轮换尚未完成：请执行 pg_haops rotate-key，然后复制新密钥"},
-	{"host names and members without a vote need pg_haops 1.1 or later on all members: upgrade them, and start those"
-	 " that are down",
-	 "使用主机名或无投票权的成员要求所有成员运行 pg_haops 1.1 或更高版本：请升级各成员，并启动已停止的成员"},
+	{"a leader that runs pg_haops 1.3 makes this change only after it has heard from every member: start those that are"
+	 " down",
+	 "运行 pg_haops 1.3 的主库要在收到所有成员的消息后才执行此变更：请启动已停止的成员"},
 	{"the response is unknown to this version of pg_haops", "当前版本的 pg_haops 无法识别该响应"},
 
 	/* These are the rules that the event of an internal error names. */
@@ -218,9 +216,7 @@ const HaTranslation ha_translations_common[] = {
 	{"the server's response is too long", "服务器的响应过长"},
 	{"the connection string is too long", "连接字符串过长"},
 	{"query failed", "查询失败"},
-	{"%s runs an older version of pg_haops", "%1 运行的是旧版 pg_haops"},
-	{"install this version of pg_haops on that member, and run pg_haops upgrade",
-	 "请在该成员上安装当前版本的 pg_haops，然后执行 pg_haops upgrade"},
+	{"%s runs pg_haops %s, which is incompatible with pg_haops %s", "%1 运行的 pg_haops %2 与 pg_haops %3 不兼容"},
 
 	/* These hints follow a failed login to a member's PostgreSQL. */
 	{"terminate some sessions on that server, or raise max_connections",

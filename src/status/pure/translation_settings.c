@@ -109,8 +109,7 @@ const HaTranslation ha_translations_settings[] = {
 	{"schema haops does not belong to the extension pg_haops", "模式 haops 不属于扩展 pg_haops"},
 	{"extension pg_haops has version %s, but this server runs pg_haops %s",
 	 "扩展 pg_haops 的版本为 %1，但该服务器运行的是 pg_haops %2"},
-	{"extension pg_haops is outdated: run ALTER EXTENSION pg_haops UPDATE",
-	 "扩展 pg_haops 的版本过旧：请执行 ALTER EXTENSION pg_haops UPDATE"},
+	{"extension pg_haops is outdated: run pg_haops upgrade", "扩展 pg_haops 的版本过旧：请执行 pg_haops upgrade"},
 
 	/* These are reasons why a rule could not be evaluated. */
 	{"could not plan the rule's query: %s", "无法为规则的查询生成执行计划：%1"},
