@@ -6,6 +6,11 @@ package Messages;
 use strict;
 use warnings;
 
+# These are the words of a plain failure of a file operation, which only src/common/file_fault.c has.
+my $file_verb = qr/access|open|read|write|create|remove|rename|move|copy|link|execute|fsync/;
+my $quoted_path = qr/\\"%s\S*\\"/;
+my $file_failure = qr/(?:$file_verb)(?: to)?(?: file| directory| link)? $quoted_path(?: to $quoted_path)?: %s$/;
+
 # Each row has words that a message must not contain, and what to write instead.
 my @habits = (
 	[ qr/\bcan't\b|\bcan not\b/i, '"cannot", or "could not" for one failed attempt' ],
@@ -21,6 +26,7 @@ my @habits = (
 	[ qr/\bby hand\b/, '"manually"' ],
 	[ qr/\banew\b/, '"again"' ],
 	[ qr/\bpass(?:es|ed) over\b/, '"skipped" or "ignored"' ],
+	[ qr/^could not(?= $file_failure)/, 'a call of ha_file_fault(), or pass the fault to the file function' ],
 	[ qr/\bin the way\b/, 'what conflicts with what' ],
 	[ qr/\b(?:go|goes|went) on\b/, '"continue"' ]);
 
