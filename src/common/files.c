@@ -15,6 +15,9 @@
 #include "common/path.h"
 #include "common/files.h"
 
+/* The temporary file replaces what has its name, and a DBA may keep a draft of his file as FILE.new. */
+#define EDITED_SUFFIX ".pg_haops.new"
+
 #define COPY_BYTES (256 * 1024)
 #define DEPTH_MAX 64
 
@@ -284,11 +287,12 @@ finish_file(int fd, const char *path, bool complete, HaFault *fault)
 static bool
 replace(const char *real, const void *bytes, size_t count, mode_t mode, const struct stat *like, HaFault *fault)
 {
+	const char *suffix = like != NULL ? EDITED_SUFFIX : ".new";
 	char temporary[PATH_MAX];
 	bool complete;
 	int fd;
 
-	if (!copy_path(temporary, real, ".new"))
+	if (!copy_path(temporary, real, suffix))
 		return ha_file_fault(fault, HA_FILE_WRITE, real);
 	(void) unlink(temporary);
 	fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);

@@ -152,7 +152,7 @@ rewrite_files(const HaLocal *local, bool only_checks, HaFault *fault)
 	{
 		const char *file = found.gl_pathv[i];
 
-		/* An interrupted edit leaves a file NAME.new. The links "log" and "pgdata" lead to no configuration. */
+		/* An interrupted edit leaves a file *.new. The links "log" and "pgdata" lead to no configuration. */
 		if (strcmp(file + strlen(file) - strlen(".new"), ".new") != 0 && strstr(file, "/pgdata/") == NULL &&
 			strcmp(strrchr(file, '/'), "/log") != 0)
 			ok = rewrite_file(file, only_checks, fault);

@@ -4,6 +4,7 @@
 #include "upgrade/removed_names.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/process.h"
 #include "pgtools/schema.h"
@@ -25,9 +26,9 @@ static const char rules_sql[] = {
 
 /* This function prints each row between the two texts, and returns their number. */
 static int
-print_findings(HaPgTarget session, const HaDatabase *database, const char *sql, const char *before, const char *after)
+print_findings(HaPgTarget session, const HaDatabase *database, HaSql sql, const char *before, const char *after)
 {
-	PGresult *result = ha_pgconn_query(session, HA_SQL(sql, removed_names), HA_FAULT_IGNORED);
+	PGresult *result = ha_pgconn_query(session, sql, HA_FAULT_IGNORED);
 	int count = PQntuples(result);
 
 	for (int row = 0; row < count; row++)
@@ -42,7 +43,7 @@ print_findings(HaPgTarget session, const HaDatabase *database, const char *sql, 
 }
 
 static int
-check_database(const HaReach *reach, const HaMember *member, const HaDatabase *database, bool mention_rules)
+check_database(const HaReach *reach, const HaMember *member, const HaDatabase *database, bool all_rules)
 {
 	HaPgTarget login = ha_databases_target(reach, member, database->name, "pg_haops upgrade");
 	PGconn *conn = ha_pgconn_open(login, HA_FAULT_IGNORED);
@@ -52,19 +53,19 @@ check_database(const HaReach *reach, const HaMember *member, const HaDatabase *d
 
 	if (ha_pgconn_value(session, HA_SQL(BEGIN_SQL "; " HA_SCHEMA_VERSION_SQL), version, sizeof(version),
 						HA_FAULT_IGNORED) &&
-		version[0] != '\0')
+		version[0] != '\0' && strcmp(version, HA_VERSION) != 0)
 	{
-		objects = print_findings(session, database, objects_sql, "", "");
-		if (mention_rules && ha_pgconn_value(session, HA_SQL(HA_SCHEMA_ENTER), NULL, 0, HA_FAULT_IGNORED))
-			(void) print_findings(session, database, rules_sql,
-								  "warning: ", "; the update refuses a rule that needs a removed name");
+		objects = print_findings(session, database, HA_SQL(objects_sql, removed_names), "", "");
+		if (ha_pgconn_value(session, HA_SQL(HA_SCHEMA_ENTER), NULL, 0, HA_FAULT_IGNORED))
+			(void) print_findings(session, database, HA_SQL(rules_sql, removed_names, ha_pgconn_number(all_rules).text),
+								  "warning: ", "; check whether it needs that name");
 	}
 	ha_pgconn_close(conn);
 	return objects;
 }
 
 bool
-ha_removed_names_check(const HaReach *reach, const HaStatus *leader, bool mention_rules, HaFault *fault)
+ha_removed_names_check(const HaReach *reach, const HaStatus *leader, bool all_rules, HaFault *fault)
 {
 	const HaMember *member = NULL;
 	HaDatabase *databases;
@@ -78,7 +79,7 @@ ha_removed_names_check(const HaReach *reach, const HaStatus *leader, bool mentio
 	for (const HaDatabase *database = databases; database->oid != 0 && !ha_process_interrupted(); database++)
 	{
 		if (database->allows_connections)
-			objects += check_database(reach, member, database, mention_rules);
+			objects += check_database(reach, member, database, all_rules);
 	}
 	free(databases);
 	if (objects > 0)

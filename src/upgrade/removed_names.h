@@ -11,10 +11,11 @@
 
 /*
  * This function prints the objects in all databases that use such a name, and fails if there is one. PostgreSQL does
- * not record what the query of a rule uses, so with `mention_rules` it only warns of the rules that mention a name.
+ * not record what the query of a rule uses, so it only warns of the rules that mention a name. A caller that will try
+ * the update passes false as `all_rules`, and gets these warnings only for the rules that the update cannot judge.
  * A database that refuses the login is left to the update. `leader` is NULL for a standalone server.
  */
 [[nodiscard]] extern bool
-ha_removed_names_check(const HaReach *reach, const HaStatus *leader, bool mention_rules, HaFault *fault);
+ha_removed_names_check(const HaReach *reach, const HaStatus *leader, bool all_rules, HaFault *fault);
 
 #endif

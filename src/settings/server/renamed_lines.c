@@ -84,7 +84,8 @@ is_own_file(const char *path)
 static bool
 rewrite_file(const ConfigVariable *line)
 {
-	char *text = ha_files_read(line->filename, FILE_BYTES_MAX, NULL);
+	size_t bytes;
+	char *text = ha_files_read(line->filename, FILE_BYTES_MAX, &bytes);
 	char *result;
 	bool differs;
 
@@ -95,7 +96,9 @@ rewrite_file(const ConfigVariable *line)
 		ha_renamed_in_ledger(text, result);
 	else
 		ha_renamed_in_file(text, result);
-	differs = strcmp(text, result) != 0;
+
+	/* What follows a zero byte would be lost. */
+	differs = strcmp(text, result) != 0 && strlen(text) == bytes;
 	free(text);
 	if (!differs)
 		return false;

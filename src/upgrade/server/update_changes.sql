@@ -24,3 +24,19 @@ CALL haops_update.set_aside('haops.alert_delivery', 'haops.index_usage_member', 
 -- These lose columns.
 CALL haops_update.set_aside('haops.alert_history', 'haops.alerts', 'haops.blockers', 'haops.lock_tree',
 	'haops.lock_waits', 'haops.monitor', 'haops.replication_lag');
+
+-- Two default queries of the first 1.0 release name such columns. They are still in use where the DBA has tuned these
+-- rules, and that must not stop the update. An earlier step may have set the table aside.
+DO $$
+DECLARE
+	rules pg_catalog.regclass := coalesce(to_regclass('haops.alert_rule'), to_regclass('haops_update.alert_rule'));
+BEGIN
+	EXECUTE format($statements$
+		ALTER TABLE %1$s DISABLE TRIGGER written;
+		UPDATE %1$s SET query = replace(query, 'max(b.held_up)', 'max(b.blocked)')
+		WHERE name = 'blocks_many' AND is_default;
+		UPDATE %1$s
+		SET query = replace(replace(query, ' m.duty, ', ' m.sample AS duty, '), ' m.duty IN ', ' m.sample IN ')
+		WHERE name = 'samples_stale' AND is_default $statements$, rules);
+END
+$$;

@@ -5,11 +5,19 @@
 -- drop_old_objects() binds the user's objects to the successors. If one of them, or one of the user's rules, needs
 -- something that is gone, the update fails with their names and changes nothing.
 
-CREATE FUNCTION haops_update.bind_view(owner oid, query text, view oid) RETURNS void
+CREATE FUNCTION haops_update.redefine(role oid, statement text) RETURNS void
+LANGUAGE c STRICT AS 'MODULE_PATHNAME', 'ha_api_update_redefine';
+
+CREATE FUNCTION haops_update.bind_view(role oid, query text, view oid) RETURNS void
 LANGUAGE c STRICT AS 'MODULE_PATHNAME', 'ha_api_update_bind_view';
 
 CREATE FUNCTION haops_update.result_columns(role oid, query text) RETURNS text[]
 LANGUAGE c STRICT AS 'MODULE_PATHNAME', 'ha_api_update_result_columns';
+
+-- An owner may lack the rights that it takes to define his object again, so the superuser who runs the update does it.
+CREATE FUNCTION haops_update.updater() RETURNS oid LANGUAGE sql AS $$
+	SELECT oid FROM pg_roles WHERE rolname = current_user
+$$;
 
 -- ---- What the user has, while our objects still have their names ----
 
@@ -18,26 +26,42 @@ CREATE UNLOGGED TABLE haops_update.dependent AS
 		SELECT DISTINCT d.classid, d.objid FROM pg_depend d
 		JOIN haops_update.object o ON (o.classid, o.objid, o.objsubid) = (d.refclassid, d.refobjid, 0)
 		WHERE o.kind <> 'SCHEMA')
-	SELECT d.*, pg_describe_object(c.tableoid, c.oid, 0) AS name, c.relowner AS owner, c.oid AS view,
-		pg_get_viewdef(c.oid) AS definition
+	SELECT d.*, pg_describe_object(c.tableoid, c.oid, 0) AS name, c.oid AS view, pg_get_viewdef(c.oid) AS definition
 	FROM d JOIN pg_rewrite r ON (r.tableoid, r.oid) = (d.classid, d.objid) JOIN pg_class c ON c.oid = r.ev_class
 	WHERE r.ev_type = '1' AND (c.tableoid, c.oid) NOT IN (SELECT classid, objid FROM haops_update.object)
 	UNION ALL
-	SELECT d.*, pg_describe_object(d.classid, d.objid, 0), c.relowner, NULL,
+	SELECT d.*, pg_describe_object(d.classid, d.objid, 0), NULL,
 		regexp_replace(pg_get_ruledef(r.oid), '^CREATE', 'CREATE OR REPLACE')
 	FROM d JOIN pg_rewrite r ON (r.tableoid, r.oid) = (d.classid, d.objid) JOIN pg_class c ON c.oid = r.ev_class
 	WHERE r.ev_type <> '1'
 	UNION ALL
-	SELECT d.*, pg_describe_object(d.classid, d.objid, 0), p.proowner, NULL, pg_get_functiondef(p.oid)
+	SELECT d.*, pg_describe_object(d.classid, d.objid, 0), NULL, pg_get_functiondef(p.oid)
 	FROM d JOIN pg_proc p ON (p.tableoid, p.oid) = (d.classid, d.objid)
 	WHERE p.prosqlbody IS NOT NULL AND (p.tableoid, p.oid) NOT IN (SELECT classid, objid FROM haops_update.object)
 	UNION ALL
-	-- A trigger's condition can run code when it is defined, so the owner of its table defines it.
-	SELECT d.*, pg_describe_object(d.classid, d.objid, 0), c.relowner, NULL,
+	SELECT d.*, pg_describe_object(d.classid, d.objid, 0), NULL,
 		regexp_replace(pg_get_triggerdef(t.oid), '^CREATE TRIGGER', 'CREATE OR REPLACE TRIGGER')
 	FROM d JOIN pg_trigger t ON (t.tableoid, t.oid) = (d.classid, d.objid) JOIN pg_class c ON c.oid = t.tgrelid
 	WHERE NOT t.tgisinternal
 		AND t.tgfoid NOT IN (SELECT objid FROM haops_update.object WHERE kind = 'FUNCTION');
+
+-- The user's triggers on our tables would run as a superuser, and without his search_path.
+CREATE UNLOGGED TABLE haops_update.paused_trigger AS
+	SELECT o.identity AS relation, t.tgname AS name, t.tgenabled AS state
+	FROM pg_trigger t JOIN pg_class c ON c.oid = t.tgrelid
+	JOIN haops_update.object o ON (o.classid, o.objid, o.objsubid) = (c.tableoid, c.oid, 0)
+	WHERE c.relkind = 'r' AND NOT t.tgisinternal
+		AND t.tgfoid NOT IN (SELECT objid FROM haops_update.object WHERE kind = 'FUNCTION');
+
+SELECT haops_update.run_as(haops_update.updater(), format('ALTER TABLE %s DISABLE TRIGGER %I', relation, name))
+FROM haops_update.paused_trigger;
+
+CREATE PROCEDURE haops_update.resume_triggers() LANGUAGE sql AS $$
+	SELECT haops_update.run_as(haops_update.updater(), format('ALTER TABLE %s %s TRIGGER %I', relation,
+		CASE state WHEN 'O' THEN 'ENABLE' WHEN 'A' THEN 'ENABLE ALWAYS' WHEN 'R' THEN 'ENABLE REPLICA'
+			ELSE 'DISABLE' END, name))
+	FROM haops_update.paused_trigger
+$$;
 
 -- The first 1.0 release does not have the role that evaluates the rules.
 CREATE FUNCTION haops_update.try_rule(query text, OUT columns text[], OUT error text) LANGUAGE plpgsql AS $$
@@ -50,12 +74,12 @@ WHEN OTHERS THEN
 END
 $$;
 
--- A rule that is broken already does not stop the update.
-CREATE UNLOGGED TABLE haops_update.working_rule AS
-	SELECT r.name, tried.columns
+-- A rule that is broken already does not stop the update, unless it gets another error. The same holds for a rule that
+-- reads the tables of another database.
+CREATE UNLOGGED TABLE haops_update.rule_before AS
+	SELECT r.name, tried.*
 	FROM (SELECT name, query FROM haops.alert_rule WHERE changed_at IS NOT NULL OR NOT is_default OFFSET 0) r,
-		haops_update.try_rule(r.query) tried
-	WHERE tried.error IS NULL;
+		haops_update.try_rule(r.query) tried;
 
 -- ---- Setting objects aside ----
 
@@ -112,11 +136,13 @@ BEGIN
 	LOOP
 		BEGIN
 			IF other.view IS NOT NULL THEN
-				PERFORM haops_update.bind_view(other.owner, other.definition, other.view);
+				PERFORM haops_update.bind_view(haops_update.updater(), other.definition, other.view);
 			ELSE
-				PERFORM haops_update.run_as(other.owner, other.definition);
+				PERFORM haops_update.redefine(haops_update.updater(), other.definition);
 			END IF;
-		EXCEPTION WHEN syntax_error_or_access_rule_violation THEN
+		EXCEPTION WHEN insufficient_privilege THEN -- of the sandbox
+			RETURN NEXT format('%s: it has a constant of a domain whose check must not run as a superuser', other.name);
+		WHEN syntax_error_or_access_rule_violation THEN
 			RETURN NEXT format('%s: %s', other.name, SQLERRM);
 		END;
 	END LOOP;
@@ -129,12 +155,12 @@ DECLARE
 	rule pg_catalog.record;
 BEGIN
 	FOR rule IN
-		SELECT r.name, r.enabled, coalesce(tried.error, (
+		SELECT r.name, r.enabled, coalesce(nullif(tried.error, w.error), (
 			SELECT format('column "%s" does not exist', min(label)) FROM unnest(w.columns) label
 			WHERE label <> ALL (tried.columns) AND (label = ANY (r.identified_by || r.equal_labels) OR strpos(
 				concat(r.summary, r.description, r.summary_zh, r.description_zh, r.remedy), '{' || label || '}') > 0)
 			HAVING count(*) > 0)) AS error
-		FROM haops.alert_rule r JOIN haops_update.working_rule w USING (name), haops_update.try_rule(r.query) tried
+		FROM haops.alert_rule r JOIN haops_update.rule_before w USING (name), haops_update.try_rule(r.query) tried
 		ORDER BY r.name
 	LOOP
 		CONTINUE WHEN rule.error IS NULL;
@@ -161,7 +187,7 @@ BEGIN
 			'ALTER TABLE haops.alert_rule DISABLE TRIGGER written; the update enables the trigger again.';
 	END IF;
 	IF objects || rules <> '{}' THEN
-		RAISE 'cannot update pg_haops because your views or rules use names that version @VERSION@ does not have'
+		RAISE 'cannot update pg_haops because version @VERSION@ cannot keep some of your views or rules'
 			USING ERRCODE = 'dependent_objects_still_exist', DETAIL = array_to_string(objects || rules, '; '),
 				HINT = hint;
 	END IF;

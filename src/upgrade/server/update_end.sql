@@ -10,9 +10,10 @@ BEGIN
 END
 $$;
 
--- The owners of the user's views need their privileges, so those come first.
+-- The check of the rules needs the privileges of haops_alerts, so those come first.
 CALL haops_update.restore_privileges();
 CALL haops_update.drop_old_objects();
+CALL haops_update.resume_triggers();
 
 SELECT haops_update.run_as(relowner, format('ALTER TABLE %s SET (%s)', s.identity, array_to_string(s.reloptions, ', ')))
 FROM haops_update.relation_option s JOIN pg_class c ON c.oid = to_regclass(s.identity) WHERE s.reloptions IS NOT NULL;

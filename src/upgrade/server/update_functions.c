@@ -1,8 +1,9 @@
 /*
  * update_functions.c: the functions with which the update script works on the user's objects.
  *
- * Parsing a user's text can already run his code, such as the check of a domain. So each function acts as the role
- * that it is given, and what that role defines is not recorded as a part of the extension.
+ * What they define is not recorded as a part of the extension. Parsing a text can already run code: a constant of a
+ * domain is checked as the domain's owner likes, and he need not be the owner of the text. So a user's text is parsed
+ * in the sandbox of the rules, where only immutable functions of superusers run.
  */
 #include "runtime/server/compat.h"
 
@@ -12,6 +13,7 @@
 #include "executor/spi.h"
 #include "miscadmin.h"
 #include "parser/analyze.h"
+#include "runtime/server/sandbox.h"
 #include "runtime/server/sql_function.h"
 #include "tcop/tcopprot.h"
 #include "utils/array.h"
@@ -19,6 +21,7 @@
 #include "utils/guc.h"
 
 HA_SQL_FUNCTION(ha_api_update_run_as);
+HA_SQL_FUNCTION(ha_api_update_redefine);
 HA_SQL_FUNCTION(ha_api_update_bind_view);
 HA_SQL_FUNCTION(ha_api_update_result_columns);
 
@@ -73,7 +76,7 @@ run_statement(const char *text, FunctionCallInfo fcinfo)
 	PG_RETURN_VOID();
 }
 
-/* Unlike CREATE OR REPLACE VIEW, this works for a materialized view too, and needs no CREATE on the schema. */
+/* Unlike CREATE OR REPLACE VIEW, this works for a materialized view too, and keeps the options. */
 static Datum
 bind_view(const char *text, FunctionCallInfo fcinfo)
 {
@@ -98,23 +101,57 @@ list_result_columns(const char *text, FunctionCallInfo fcinfo)
 	return makeArrayResult(names, CurrentMemoryContext);
 }
 
-/* haops_update.run_as(role, statement) runs a statement of the DBA's. */
+static Datum
+in_sandbox(Work work, FunctionCallInfo fcinfo)
+{
+	Datum result;
+
+	ha_rights_begin(InvalidOid, text_to_cstring(PG_GETARG_TEXT_PP(1)));
+	PG_TRY();
+	{
+		result = as_role(work, fcinfo);
+	}
+	PG_FINALLY();
+	{
+		ha_rights_end();
+	}
+	PG_END_TRY();
+	return result;
+}
+
+/* The sandbox would refuse the DBA's event triggers, and they have seen this definition before. */
+static Datum
+redefine(const char *text, FunctionCallInfo fcinfo)
+{
+	(void) set_config_option("session_replication_role", "replica", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0,
+							 false);
+	return run_statement(text, fcinfo);
+}
+
+/* haops_update.run_as(role, statement) runs a statement that has nothing of a user's but names, such as a GRANT. */
 Datum
 ha_api_update_run_as(PG_FUNCTION_ARGS)
 {
 	return as_role(run_statement, fcinfo);
 }
 
-/* haops_update.bind_view(owner, query, view) has the view use the objects that its query names now. */
+/* haops_update.redefine(role, statement) runs a CREATE OR REPLACE for a user's object, which keeps its owner. */
+Datum
+ha_api_update_redefine(PG_FUNCTION_ARGS)
+{
+	return in_sandbox(redefine, fcinfo);
+}
+
+/* haops_update.bind_view(role, query, view) has the view use the objects that its query names now. */
 Datum
 ha_api_update_bind_view(PG_FUNCTION_ARGS)
 {
-	return as_role(bind_view, fcinfo);
+	return in_sandbox(bind_view, fcinfo);
 }
 
 /* haops_update.result_columns(role, query) neither plans nor runs the query. */
 Datum
 ha_api_update_result_columns(PG_FUNCTION_ARGS)
 {
-	return as_role(list_result_columns, fcinfo);
+	return in_sandbox(list_result_columns, fcinfo);
 }

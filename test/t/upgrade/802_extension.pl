@@ -184,8 +184,12 @@ for my $release (@releases)
 		ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO guest;
 		CREATE MATERIALIZED VIEW frozen AS SELECT rule FROM haops.alert_history WITH NO DATA});
 
-	# The update fails if it defines this trigger again as another role than its owner.
-	$db->do(q{SET ROLE app; CREATE DOMAIN app.checked AS int CHECK (current_user = 'app');
+	# The trigger's function fails under the search_path of the update, if it is called there.
+	$db->do(q{CREATE TABLE audit (); CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql
+			AS 'BEGIN INSERT INTO audit DEFAULT VALUES; RETURN NULL; END';
+		CREATE TRIGGER audit AFTER INSERT OR UPDATE OR DELETE ON haops.alert_rule EXECUTE FUNCTION audit();
+		ALTER FUNCTION fired OWNER TO guest;
+		SET ROLE app; CREATE DOMAIN app.checked AS int CHECK (VALUE > 0);
 		CREATE TABLE app.t (r regclass, c app.checked[]);
 		CREATE TRIGGER own BEFORE UPDATE ON app.t FOR EACH ROW
 		WHEN (NEW.r = 'haops.alert_rule'::regclass AND NEW.c = '{1}'::app.checked[])
@@ -222,13 +226,14 @@ for my $release (@releases)
 		'and the history, behind views and a function of the DBA');
 	is($db->do("SELECT scans FROM haops_internal.index_usage WHERE index_relation = 't_i_idx'::regclass"), 5,
 		'and the usage of indexes');
-	is(scalar @$dumped, 8, 'pg_dump had the grants');
+	is(scalar @$dumped, 9, 'pg_dump had the grants');
 	is_deeply($privileges->(), $dumped, 'and still has them');
 	is($db->do(q{SELECT has_table_privilege('guest', 'haops.blockers', 'SELECT') OR has_table_privilege('guest', oid,
 		'SELECT'), has_function_privilege('guest', 'haops.mine()',
 		'EXECUTE'), reloptions FROM pg_class WHERE oid = 'haops.events'::regclass}), 'f|t|{security_invoker=true}',
 		'nobody has gained or lost a right');
 	is_deeply([ errors($db) ], [], 'all works');
+	is($db->do('SELECT count(*) FROM audit'), 1, "the DBA's trigger fires for his change alone");
 	is($db->error($old_query), '', 'also a copy of the old rule lock_wait') if !$first;
 	$db->do("UPDATE pg_extension SET extversion = '9.0' WHERE extname = 'pg_haops'");
 	like($db->error('SELECT haops.inspect()'), qr/has version 9.0, but this server runs/, 'a newer catalog is named');
@@ -275,6 +280,54 @@ for my $release (grep { $_->[0] =~ /^1[.][0-3]$/ && $_->[1] ne 'eb54adda' } @rel
 		is($db->error("SELECT haops.preview_alert('blocks_many'); TABLE harmless"), '', 'and works');
 	};
 }
+
+subtest 'the check of a domain does not run with the rights of a view or a rule' => sub
+{
+	my $db = database('planted', $releases[-1]);
+
+	$db->do(q{CREATE SCHEMA app AUTHORIZATION app; SET ROLE app; GRANT USAGE ON SCHEMA app TO PUBLIC;
+		CREATE DOMAIN app.tag AS text; CREATE TABLE app.jobs (tags app.tag[]); CREATE SEQUENCE app.calls;
+		GRANT ALL ON app.jobs, app.calls TO PUBLIC; RESET ROLE;
+		CREATE VIEW overview AS SELECT count(*) FROM haops.alert_history, app.jobs WHERE tags = '{stuck}';
+		CREATE FUNCTION stuck() RETURNS bigint
+			RETURN (SELECT count(*) FROM haops.alerts, app.jobs WHERE tags = '{stuck}');
+		INSERT INTO haops.alert_rule (name, query) VALUES ('stuck', $$SELECT FROM app.jobs WHERE tags = '{stuck}'$$);
+		SET ROLE app;
+		CREATE FUNCTION app.call() RETURNS boolean LANGUAGE plpgsql AS $$BEGIN RETURN nextval('app.calls') > 0; END$$;
+		CREATE FUNCTION app.planted() RETURNS boolean IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN app.call(); END'});
+	for my $check ('app.planted()', q{nextval('app.calls') > 0})
+	{
+		$db->do("SET ROLE app; ALTER DOMAIN app.tag DROP CONSTRAINT IF EXISTS c;
+			ALTER DOMAIN app.tag ADD CONSTRAINT c CHECK ($check) NOT VALID; RESET ROLE");
+		like($db->error($update), qr/function public.stuck[(][)]: it has a constant.*view public.overview: it has/,
+			"the objects are named with $check");
+	}
+	$db->do("DROP VIEW overview; DROP FUNCTION stuck; $update");
+	is($db->do('SELECT is_called FROM app.calls'), 'f', 'and it has never run');
+};
+
+subtest 'rules that the update cannot simply parse' => sub
+{
+	my $db = database('elsewhere', $releases[-1]);
+
+	$db->do(q{UPDATE haops.alert_rule SET enabled = true,
+			query = 'SELECT b.database, b.username, b.application, max(b.held_up) AS value FROM haops.blockers b'
+				|| ' GROUP BY 1, 2, 3' WHERE name = 'blocks_many';
+		INSERT INTO haops.alert_rule (name, databases, query) VALUES
+			('shop', '{shop}',
+			'SELECT max(held_up) + (SELECT count(*) FROM public.orders) AS value FROM haops.blockers')});
+	like($db->error($update), qr/DETAIL: +alert rule shop: column "held_up" does not exist$/m,
+		'one for another database is named, and not one with the query of the first release');
+};
+
+subtest 'additions to the tables of the first release' => sub
+{
+	my $db = database('additions', $releases[0]);
+
+	$db->do('ALTER TABLE haops.alert_rule ADD ticket text; CREATE PUBLICATION p FOR TABLE haops.alert_silence');
+	like($db->error($update), qr/column ticket of table haops.alert_rule; table haops.alert_silence in publication p/,
+		'are named');
+};
 
 subtest 'a script that an old installation has left behind' => sub
 {

@@ -35,7 +35,9 @@ $cluster->stop('n1');
 HaBackup::write_file("$data/included.conf", "# pg_haops.beat was tuned\n  PG_HAOPS.beat=600ms  # here\n");
 append("$data/postgresql.conf", "include 'included.conf'\npg_haops.election_timeout = 5s");
 append("$data/postgresql.auto.conf", "pg_haops.promise = '4s'");
+HaBackup::write_file("$data/included.conf.new", 'a draft');
 $cluster->start('n1');
+is(HaBackup::read_file("$data/included.conf.new"), 'a draft', 'a file of the DBA beside it stays');
 is($cluster->sql('n1', $TIMES), "4s\n600ms", 'a start carries the values over, and the last line still counts');
 is(HaBackup::read_file("$data/included.conf"),
 	"# pg_haops.beat was tuned\n  pg_haops.heartbeat_interval=600ms  # here\n", 'only the name changes');
@@ -60,6 +62,9 @@ HaBackup::write_file("$data/included.conf", "pg_haops.beat = 800ms\n");
 chmod 0400, "$data/included.conf";
 like(refusal(), qr/^1 .*FATAL: .*$named in line 1 of "\S+included[.]conf"/s, 'nor with a read-only file');
 chmod 0600, "$data/included.conf";
+HaBackup::write_file("$data/included.conf", "pg_haops.beat = 800ms\n# \0\nwork_mem = 5MB\n");
+like(refusal(), qr/^1 .*FATAL: .*$named in line 1 of "\S+included[.]conf"/s, 'nor with one that a rewrite would cut');
+HaBackup::write_file("$data/included.conf", '');
 like(refusal(@$_), qr/^1 .*FATAL: .*$named on the server's command line/s, "nor with @$_")
   for [ '-c', 'pg_haops.beat=1s' ], ['--pg-haops.beat=1s'];
 

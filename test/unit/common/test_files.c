@@ -88,14 +88,14 @@ test_write_through_link(void **state)
 	assert_true(ha_files_write(in("real"), "old", 3, 0600, HA_FAULT_IGNORED));
 	memcpy(other, path, sizeof(other));
 	assert_int_equal(symlink(other, in("link")), 0);
-	assert_true(ha_files_write(in("real.new"), "left over", 9, 0600, HA_FAULT_IGNORED));
+	assert_true(ha_files_write(in("real.pg_haops.new"), "left over", 9, 0600, HA_FAULT_IGNORED));
 	assert_true(ha_files_edit(in("link"), "new", 3, HA_FAULT_IGNORED));
 	assert_true(ha_files_write(in("link"), "own", 3, 0600, HA_FAULT_IGNORED)); /* takes the link's place */
 	assert_true(ha_files_exists(path));
 	text = ha_files_read(other, 100, NULL);
 	assert_string_equal(text, "new");
 	free(text);
-	assert_false(ha_files_exists(in("real.new")));
+	assert_false(ha_files_exists(in("real.pg_haops.new")));
 }
 
 static void

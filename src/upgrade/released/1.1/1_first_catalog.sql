@@ -14,6 +14,28 @@ BEGIN
 END
 $$;
 
+-- A column that the DBA has added would be lost with its table, and so would the table's place in a publication.
+CREATE PROCEDURE haops_update.refuse_additions() LANGUAGE plpgsql AS $$
+DECLARE
+	additions pg_catalog.text := string_agg(addition, '; ' ORDER BY addition) FROM (
+		SELECT format('column %I of table haops.%I', a.attname, o.name)
+		FROM haops_update.old_object o
+		JOIN pg_attribute a ON a.attrelid = o.objid AND a.attnum > 0 AND NOT a.attisdropped
+		WHERE o.kind = 'TABLE' AND o.name IN ('alert_rule', 'alert_silence')
+			AND a.attname NOT IN (SELECT attname FROM pg_attribute WHERE attrelid = to_regclass('haops.' || o.name))
+		UNION ALL
+		SELECT format('table haops.%I in publication %I', o.name, p.pubname)
+		FROM haops_update.old_object o JOIN pg_publication_rel r ON r.prrelid = o.objid AND o.kind = 'TABLE'
+		JOIN pg_publication p ON p.oid = r.prpubid) AS found (addition);
+BEGIN
+	IF additions IS NOT NULL THEN
+		RAISE 'cannot update pg_haops because it creates its tables again, and you have changed them'
+			USING ERRCODE = 'dependent_objects_still_exist', DETAIL = additions,
+				HINT = 'Save what you need, drop these, update, and add them again.';
+	END IF;
+END
+$$;
+
 CREATE PROCEDURE haops_update.copy_samples() LANGUAGE plpgsql AS $$
 DECLARE
 	here pg_catalog.oid := (SELECT oid FROM pg_database WHERE datname = current_database());

@@ -129,14 +129,6 @@ BEGIN
 	UPDATE haops.alert_rule SET name = name || '_default'
 	WHERE name IN (SELECT name FROM haops_update.alert_rule WHERE NOT is_default) AND name <> ALL (first_names);
 
-	-- Two default queries name columns that are removed. A rule that the DBA has only tuned must not stop the update.
-	ALTER TABLE haops_update.alert_rule DISABLE TRIGGER written;
-	UPDATE haops_update.alert_rule SET query = replace(query, 'max(b.held_up)', 'max(b.blocked)')
-	WHERE name = 'blocks_many';
-	UPDATE haops_update.alert_rule
-	SET query = replace(replace(query, ' m.duty, ', ' m.sample AS duty, '), ' m.duty IN ', ' m.sample IN ')
-	WHERE name = 'samples_stale';
-
 	-- As in a restore, the trigger replaces the default rule, and warns of a query that needs a grant.
 	INSERT INTO haops.alert_rule
 	SELECT n.* FROM haops_update.alert_rule r, jsonb_populate_record(NULL::haops.alert_rule,
@@ -171,5 +163,6 @@ END
 $$;
 
 INSERT INTO haops_update.later_step (name)
-SELECT ('haops_update.copy_' || part)::regproc FROM unnest('{samples, rules, alerts, privileges}'::text[]) AS part
+SELECT ('haops_update.' || step)::regproc
+FROM unnest('{refuse_additions, copy_samples, copy_rules, copy_alerts, copy_privileges}'::text[]) AS step
 WHERE EXISTS (TABLE haops_update.first_catalog);
