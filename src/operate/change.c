@@ -14,6 +14,7 @@
 #include "pgtools/pgconn.h"
 #include "common/process.h"
 #include "status/pure/members.h"
+#include "pgtools/pure/renamed.h"
 
 #define AGAIN_US (50 * HA_US_PER_MS)
 
@@ -256,6 +257,20 @@ tell_effect(const HaChange *change, const char *changes, HaSet asked, HaFault *f
 				 "every node that was checked overrides a setting with its own value");
 }
 
+/* To reset an old name would change nothing, and its value would stay in force under the new one. */
+[[nodiscard]] static bool
+refuse_old_names(const char *changes, HaFault *fault)
+{
+	for (HaSpan line; ha_conf_next(&changes, &line);)
+	{
+		const HaRenamed *renamed = ha_renamed_find(ha_conf_name(line));
+
+		if (renamed != NULL)
+			return ha_fault(fault, NULL, "%s was renamed to %s", renamed->old_name, renamed->new_name);
+	}
+	return true;
+}
+
 /* Version 0 is empty. When all have it, whoever leads has a file, and so ends a change that a failover has lost. */
 bool
 ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
@@ -278,6 +293,8 @@ ha_change_apply(HaChange *change, const char *changes, HaFault *fault)
 		return ha_fault(fault, NULL, "the settings are too long");
 	if (count == 0)
 	{
+		if (!refuse_old_names(changes, fault))
+			return false;
 		puts("nothing to change");
 		return tell_effect(change, changes, ha_config_data(config), fault);
 	}

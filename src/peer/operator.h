@@ -13,7 +13,7 @@
 #include "peer/pure/status.h"
 
 #define HA_OPERATOR_PROTOCOL_HINT \
-	"stop all members, install one version of pg_haops, and start them; see docs/upgrade.md"
+	"stop all members with pg_ctl or systemctl, the leader last, and start one version; see docs/upgrade.md"
 
 typedef struct HaOperator HaOperator;
 

@@ -219,6 +219,12 @@ ha_loss_leave(HaNode *node)
 	node->left_early |= node->bound.required.lsn != 0 && (heard || voted);
 }
 
+void
+ha_loss_miss_leader(HaNode *node, HaSet incompatible)
+{
+	node->left_early |= ha_set_has(incompatible, node->hard.config.leader);
+}
+
 /* A voter whose last `term` is older than the newest timeline has missed that leader altogether. */
 static void
 count_voter(HaNode *node, HaId id, bool left_early, HaTerm term)

@@ -40,6 +40,9 @@ extern void ha_loss_resigned(HaNode *node, const HaMessage *m);
 /* R56: this member is being stopped on purpose. */
 extern void ha_loss_leave(HaNode *node);
 
+/* R56: a last leader among these members goes on committing, and this member cannot follow it. */
+extern void ha_loss_miss_leader(HaNode *node, HaSet incompatible);
+
 /* R56: a candidate begins a phase with its own vote, and adds each voter that grants. */
 extern void ha_loss_count_self(HaNode *node);
 extern void ha_loss_count_grant(HaNode *node, const HaMessage *m);

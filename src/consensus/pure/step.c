@@ -204,6 +204,7 @@ ha_step(HaNode *node, const HaEvent *event, HaEffects *fx)
 	node->now = event->now;
 	node->wake_us = event->now.boot_us + ha_node_heartbeat_us(node);
 	track_connections(node, event->disconnected);
+	ha_loss_miss_leader(node, event->incompatible);
 
 	switch (event->kind)
 	{

@@ -46,6 +46,7 @@ typedef struct HaEvent
 	HaResignReason reason;
 	HaSet stopped;		/* with every event: members whose machine is known to run without their worker */
 	HaSet disconnected; /* with every event: members to which there is no connection */
+	HaSet incompatible; /* with every event: members that run, but with a release that this one cannot work with */
 } HaEvent;
 
 /* One event, to its end. `effects` need not be initialized. event->now must not go back between two steps. */

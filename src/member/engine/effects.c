@@ -228,6 +228,7 @@ ha_effects_step(HaEngine *engine, HaEvent *event)
 	engine->stepping = true;
 	event->now = ha_clock_now();
 	event->stopped = ha_peers_stopped(engine->peers);
+	event->incompatible = ha_peers_incompatible(engine->peers);
 	event->disconnected = without_connection(engine) & ~ha_relay_link_recently_reached(engine, event->now.boot_us);
 	ha_step(&engine->node, event, &engine->effects);
 	ha_effects_run(engine);

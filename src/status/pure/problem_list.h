@@ -119,8 +119,8 @@
 	  "否则请启动其他成员；如果仍选不出主库，在 WAL 最多的成员上运行 pg_haops failover --force") \
 	X(INCOMPATIBLE, "incompatible", CRITICAL, "%1 runs a version of pg_haops with an incompatible peer protocol", \
 	  "%1 运行的 pg_haops 版本使用不兼容的通信协议", \
-	  "stop all members, install one version of pg_haops, and start them; see docs/upgrade.md", \
-	  "停止所有成员，安装同一版本的 pg_haops 后再启动；见 docs/zh-CN/upgrade.md") \
+	  "stop all members with pg_ctl or systemctl, the leader last, and start one version; see docs/upgrade.md", \
+	  "用 pg_ctl 或 systemctl 停止所有成员（主库最后），再以同一版本启动；见 docs/zh-CN/upgrade.md") \
 	X(OUTDATED, "outdated", WARNING, "the extension is outdated in %1 database%2", "%1 个数据库中的扩展版本过旧", \
 	  "run pg_haops upgrade", "运行 pg_haops upgrade") \
 	X(SETTING_RAISED, "setting_raised", WARNING, \

@@ -205,4 +205,28 @@ for my $release (HaRelease::releases('stopped'))
 	$backup->stop;
 	$cluster->end;
 }
+
+# The leader goes on committing while its standby cannot follow, so the new members must not elect that standby.
+subtest 'a standby crashes after the installation, with asynchronous commits' => sub
+{
+	$cluster = do
+	{
+		local $ENV{PATH} = HaRelease::path();
+		HaRelease->new(nodes => 2, witnesses => 1, options => 'pg_haops.election_timeout = 2s');
+	};
+	$cluster->sql('n1', 'CREATE TABLE kept (id int)');
+	$cluster->until_replayed('n1', 'n2');
+	$cluster->install(qw(n1 n2 w1));
+	$cluster->power_off('n2');
+	$cluster->sql('n1', 'INSERT INTO kept VALUES (1)');
+	$cluster->stop_witness('w1');
+	$cluster->start_witness('w1');
+	$cluster->start('n2');
+	ok($cluster->until_logged('n2', qr/no peer protocol version in common/), 'it finds the old leader');
+	$cluster->pass_time(8);
+	is($cluster->sql('n2', 'SELECT pg_is_in_recovery()'), 't', 'and is not elected');
+	$cluster->stop('n1');
+	$cluster->start('n1');
+	is($cluster->sql($cluster->until_writable, 'SELECT count(*) FROM kept'), 1, 'the commit survives the upgrade');
+};
 done_testing();

@@ -34,12 +34,14 @@ subtest 'removed names are found under the old library' => sub
 		CREATE VIEW harmless AS SELECT rule FROM haops.alerts;
 		CREATE FUNCTION checks() RETURNS bigint RETURN (SELECT count(*) FROM haops.inspect_checks());
 		SET client_min_messages = error;
-		INSERT INTO haops.alert_rule (name, query) VALUES ('mine', 'SELECT B.HELD_UP AS value FROM haops.blockers b')});
+		INSERT INTO haops.alert_rule (name, query) VALUES ('mine', 'SELECT B.HELD_UP AS value FROM haops.blockers b'),
+			('by_name', $$SELECT count(*) AS value FROM haops.alerts WHERE rule = 'disk_used_critical'$$)});
 	my $said = $servers->command('n1', qw(upgrade --dry-run));
 	like($said, qr/^1 .*does not have: 2; nothing was changed/s, 'the dry run fails');
 	like($said, qr/商店: view public."阻塞" uses haops.alerts.episode, haops.blockers.held_up$/m, 'it names a view');
 	like($said, qr/商店: function public.checks[(][)] uses haops.inspect_checks$/m, 'a function');
-	like($said, qr/商店: alert rule mine mentions haops.blockers.held_up;/, 'and a rule');
+	like($said, qr/商店: alert rule mine mentions haops.blockers.held_up;/, 'a rule');
+	like($said, qr/商店: alert rule by_name mentions disk_used_critical;/, 'and one that looks for an old rule');
 	$db->do('DROP VIEW "阻塞"; DROP FUNCTION checks; DELETE FROM haops.alert_rule WHERE NOT is_default');
 };
 like($servers->command('n1', qw(upgrade --dry-run)), qr/^0 .*restart it first.*商店: the extension would be updated/s,

@@ -30,6 +30,8 @@ is($cluster->sql('n1', "SELECT count(*) FROM pg_settings WHERE name IN ('pg_haop
 	'the old names are no settings');
 like(join(' ', $cluster->run(qw(pg_haops config set pg_haops.beat=1s --data), $data)),
 	qr/^1 .*pg_haops\.beat was renamed to pg_haops[.]heartbeat_interval/s, 'config set names the new one');
+like(join(' ', $cluster->run(qw(pg_haops config reset pg_haops.beat --data), $data)), qr/^1 .*was renamed to/s,
+	'and so does config reset');
 
 $cluster->stop('n1');
 HaBackup::write_file("$data/included.conf", "# pg_haops.beat was tuned\n  PG_HAOPS.beat=600ms  # here\n");
