@@ -142,7 +142,7 @@ BEGIN
 			END IF;
 		EXCEPTION WHEN insufficient_privilege THEN -- of the sandbox
 			RETURN NEXT format('%s: it has a constant of a domain whose check must not run as a superuser', other.name);
-		WHEN syntax_error_or_access_rule_violation THEN
+		WHEN syntax_error_or_access_rule_violation OR integrity_constraint_violation THEN
 			RETURN NEXT format('%s: %s', other.name, SQLERRM);
 		END;
 	END LOOP;

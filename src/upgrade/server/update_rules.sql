@@ -15,8 +15,10 @@ BEGIN
 END
 $$;
 
+-- A user's foreign key would carry the deletion on to his rows and triggers, so the rules become his own then, too.
 DELETE FROM haops.alert_rule
-WHERE is_default AND changed_at IS NULL AND name NOT IN (SELECT name FROM haops_update.default_rule);
+WHERE is_default AND changed_at IS NULL AND name NOT IN (SELECT name FROM haops_update.default_rule)
+	AND NOT EXISTS (SELECT FROM pg_constraint WHERE confrelid = 'haops.alert_rule'::regclass);
 UPDATE haops.alert_rule SET is_default = false
 WHERE is_default AND name NOT IN (SELECT name FROM haops_update.default_rule);
 

@@ -320,6 +320,16 @@ subtest 'rules that the update cannot simply parse' => sub
 		'one for another database is named, and not one with the query of the first release');
 };
 
+subtest 'a foreign key to the rules' => sub
+{
+	my $db = database('notes', $releases[-1]);
+
+	$db->do(qq{CREATE TABLE note (rule text REFERENCES haops.alert_rule ON DELETE CASCADE);
+		INSERT INTO note VALUES ('witness_down'); $update});
+	is($db->do('SELECT rule, enabled, is_default FROM note JOIN haops.alert_rule ON name = rule'), 'witness_down|f|f',
+		"keeps the DBA's row, and the removed rule as his own");
+};
+
 subtest 'additions to the tables of the first release' => sub
 {
 	my $db = database('additions', $releases[0]);
