@@ -71,8 +71,16 @@ typedef struct SimMajorCheck
 	HaUs asked_until[SIM_HOSTS_MAX]; /* It may go back until then, by its own clock. */
 } SimMajorCheck;
 
+/* The leader has gone on without a late member. */
+typedef struct SimPaceCheck
+{
+	SimUs left_at;
+	uint32_t times_left;
+} SimPaceCheck;
+
 typedef struct SimCheck
 {
+	SimPaceCheck pace[HA_ID_MAX + 1];
 	const char *failed; /* name of the checker, NULL = all well */
 	char text[400];
 	HaTerm term_max;
@@ -190,5 +198,11 @@ sim_check_quorum(HaSet arbiter, HaSet yes, HaSet voters)
 		return 2 * count > ha_set_count(voters);
 	return count >= ((arbiter & yes) != 0 ? 2 : ha_set_count(voters) - 1);
 }
+
+/* ---- check_pace.c ---- */
+
+/* The rules of the gate are met for a commit; the host is about to publish a gate (R61). */
+extern void sim_check_pace_waited(struct SimWorld *w, const struct SimHost *h, const SimCommit *c);
+extern void sim_check_pace_gate(struct SimWorld *w, const struct SimHost *h, const HaGate *gate);
 
 #endif

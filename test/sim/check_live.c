@@ -129,6 +129,12 @@ leads(const SimWorld *w, const SimHost *h)
 	return h->fence.gate.open && sim_fence_lease_valid(w, h) && w->check.acked_at > w->calm_from;
 }
 
+static bool
+is_wanted_in_set(const HaConfig *config, HaId id)
+{
+	return config->k_wanted > 0 && ha_set_has(ha_config_sync_candidates(config) & ~ha_config_never_sync(config), id);
+}
+
 /* Why this host does not follow yet; NULL = it does. */
 static const char *
 missing(const SimWorld *w, const SimHost *h, const SimHost *leader)
@@ -152,6 +158,9 @@ missing(const SimWorld *w, const SimHost *h, const SimHost *leader)
 		return "has not joined";
 	if (h->pg.stream.state < SIM_STREAM_IDLE || h->pg.stream.up != leader->index)
 		return "does not stream";
+	if (w->setup.paces && is_wanted_in_set(&leader->node.hard.config, h->id) &&
+		!ha_set_has(leader->node.hard.config.rule.sync_set, h->id))
+		return "is not in the synchronous set";
 	return sim_wal_holds(&w->wal, leader->pg.tip, h->pg.tip) ? NULL : "holds other WAL";
 }
 

@@ -45,6 +45,7 @@ sim_check_begin(SimWorld *w, const HaConfig *first)
 	c->forced = false;
 	c->loss = (SimLossCheck){0};
 	c->major = (SimMajorCheck){0};
+	memset(c->pace, 0, sizeof(c->pace));
 	c->acked_at = 0;
 	c->led_at = SIM_NEVER;
 	for (int i = 0; i < SIM_HOSTS_MAX; i++)

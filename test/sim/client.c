@@ -140,6 +140,7 @@ judge(SimWorld *w, SimHost *h, SimCommit *c)
 	}
 	if (!rules_met(w, h, c))
 		return;
+	sim_check_pace_waited(w, h, c);
 	c->phase = SIM_COMMIT_JUDGED;
 	c->rule_count = gate->rule_count;
 	memcpy(c->rule, gate->rule, sizeof(c->rule));
@@ -159,7 +160,10 @@ sim_fence_progress(SimWorld *w, SimHost *h)
 		SimCommit *c = &h->fence.commit[i];
 
 		if (c->phase == SIM_COMMIT_FLUSHING && sim_wal_holds(&w->wal, h->pg.tip, c->record))
+		{
 			c->phase = SIM_COMMIT_WAITING;
+			c->flushed_at = w->now;
+		}
 		if (c->phase == SIM_COMMIT_WAITING && w->now < h->fence.stall_until)
 			c->due = h->fence.stall_until;
 		else if (c->phase == SIM_COMMIT_WAITING)
@@ -193,6 +197,26 @@ sim_fence_timer(SimWorld *w, SimHost *h)
 	set_timer(h);
 }
 
+void
+sim_fence_read_pace(const SimWorld *w, const SimHost *h, HaPg *facts)
+{
+	for (int i = 0; i < SIM_COMMITS_MAX; i++)
+	{
+		const SimCommit *c = &h->fence.commit[i];
+
+		if (c->phase == SIM_COMMIT_WAITING &&
+			(facts->waiting_lsn == 0 || w->wal.record[c->record].end < facts->waiting_lsn))
+			facts->waiting_lsn = w->wal.record[c->record].end;
+	}
+	for (uint32_t i = 0; i < w->host_count; i++)
+	{
+		HaId id = slot_member(w, h, i);
+
+		if (id != 0)
+			facts->reported_lsn[id] = h->pg.slot[i].flush;
+	}
+}
+
 /* ---- Publishing ---- */
 
 void
@@ -209,6 +233,7 @@ sim_fence_publish_gate(SimWorld *w, SimHost *h, const HaGate *gate)
 	bool stalled = w->now < h->fence.stall_until;
 	bool held_back = h->fence.gate.successor != 0;
 
+	sim_check_pace_gate(w, h, gate);
 	h->fence.gate = *gate;
 	if (held_back)
 		sim_stream_push(w, h);

@@ -27,6 +27,7 @@ typedef struct SimCommit
 	SimCommitPhase phase;
 	SimUs due;
 	int record;
+	SimUs flushed_at;
 	HaTerm term;
 	uint64_t seq;		 /* publication of the gate that it saw last */
 	uint32_t rule_count; /* JUDGED: by which rules */
@@ -65,5 +66,8 @@ extern bool sim_fence_lease_valid(const struct SimWorld *w, const struct SimHost
 /* Something that commits wait for has happened: WAL flushed here or reported from a standby. */
 extern void sim_fence_progress(struct SimWorld *w, struct SimHost *h);
 extern void sim_fence_timer(struct SimWorld *w, struct SimHost *h);
+
+/* This function fills in what R61 judges by. */
+extern void sim_fence_read_pace(const struct SimWorld *w, const struct SimHost *h, HaPg *facts);
 
 #endif

@@ -86,6 +86,7 @@ sim_fault_plan(SimWorld *w)
 	plan->isolate_next = SIM_HOSTS_MAX;
 	plan->tainted = false;
 	plan->links_cut = 0;
+	plan->streams_blocked = false;
 	plan->outage_term = 0;
 	plan->cut = (SimCut){0};
 	draw_weights(w);
@@ -114,8 +115,12 @@ sim_fault_times(const SimWorld *w)
 {
 	uint32_t halves = (uint32_t) (w->plan.every % 6);
 
-	return (HaTimes){w->plan.election_timeout_ms, w->plan.heartbeat_interval_ms, halves < 5,
-					 halves * w->plan.election_timeout_ms / 2, w->setup.holds ? SIM_SILENCE_LIMIT_MS : 0};
+	return (HaTimes){.election_timeout_ms = w->plan.election_timeout_ms,
+					 .heartbeat_interval_ms = w->plan.heartbeat_interval_ms,
+					 .loss_bounded = halves < 5,
+					 .max_failover_loss_ms = halves * w->plan.election_timeout_ms / 2,
+					 .silence_limit_ms = w->setup.holds ? SIM_SILENCE_LIMIT_MS : 0,
+					 .judges_pace = w->setup.paces};
 }
 
 /* ---- Choosing ---- */
@@ -501,6 +506,27 @@ cut_or_heal_site(SimWorld *w)
 	w->plan.due = w->now + timeouts(w, 1, 25);
 }
 
+/* The replication connections of some standbys carry nothing for a while, although the members answer. */
+static void
+block_or_heal_streams(SimWorld *w)
+{
+	const SimHost *leader = sim_leader(w);
+	bool heals = w->plan.streams_blocked || leader == NULL;
+
+	sim_net_heal(&w->net);
+	w->plan.streams_blocked = !heals;
+	w->plan.due = w->now + timeouts(w, 2, sim_chance(w, 700) ? 20 : 80);
+	if (heals)
+		return;
+	for (uint32_t i = 0; i < w->host_count; i++)
+	{
+		if (i == leader->index || !sim_chance(w, 600))
+			continue;
+		sim_say(w, NULL, "FAULT: the stream to h%u is blocked", i);
+		w->net.dry[leader->index][i] = w->net.dry[i][leader->index] = true;
+	}
+}
+
 void
 sim_fault_strike(SimWorld *w)
 {
@@ -516,9 +542,14 @@ sim_fault_strike(SimWorld *w)
 	if (w->setup.faults != SIM_FAULTS_ALL)
 	{
 		w->counts.faults++;
-		(w->setup.faults == SIM_FAULTS_CLEAN_STOPS ? stop_a_member :
-			 w->setup.faults == SIM_FAULTS_CUTS	   ? cut_or_heal_site :
-													 cut_or_heal_links)(w);
+		if (w->setup.faults == SIM_FAULTS_CLEAN_STOPS)
+			stop_a_member(w);
+		else if (w->setup.faults == SIM_FAULTS_CUTS)
+			cut_or_heal_site(w);
+		else if (w->setup.faults == SIM_FAULTS_STREAMS)
+			block_or_heal_streams(w);
+		else
+			cut_or_heal_links(w);
 		return;
 	}
 	plan->due = w->now + plan->every / 8 + sim_below(w, (uint32_t) (plan->every * 7 / 4));

@@ -79,6 +79,7 @@ typedef struct SimPlan
 	uint32_t links_cut;		 /* pairs of hosts that an outage of all links still keeps apart */
 	HaTerm outage_term;		 /* of the leader at the last such outage; 0 = there was none */
 	SimCut cut;
+	bool streams_blocked;
 	bool tainted; /* a snapshot was restored: no safety is claimed from here on */
 } SimPlan;
 

@@ -76,6 +76,8 @@ sim_pg_facts(const SimWorld *w, SimHost *h)
 		facts.tli = pg->tli;
 		facts.tli_start = facts.replay_lsn;
 		facts.checkpointed = pg->checkpointed;
+		if (w->setup.paces)
+			sim_fence_read_pace(w, h, &facts);
 		return facts;
 	}
 	facts.archived_tli = sim_pg_archived_tli(w, h);

@@ -16,6 +16,7 @@ typedef struct SimTopology
 	SimFaults faults;
 	bool upgrades;
 	bool holds;
+	bool paces;
 } SimTopology;
 
 extern const SimTopology sim_topologies[];

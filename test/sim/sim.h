@@ -23,7 +23,8 @@ typedef enum SimFaults
 	SIM_FAULTS_ALL,
 	SIM_FAULTS_CLEAN_STOPS,
 	SIM_FAULTS_OUTAGES,
-	SIM_FAULTS_CUTS
+	SIM_FAULTS_CUTS,
+	SIM_FAULTS_STREAMS
 } SimFaults;
 
 /* What a schedule is about; the seed decides the rest. */
@@ -36,6 +37,7 @@ typedef struct SimSetup
 	SimFaults faults;
 	bool upgrades; /* The operator makes major upgrades, and goes back. */
 	bool holds;	   /* The leader holds commits while the majority is silent (R60). */
+	bool paces;	   /* The leader goes on without a standby that keeps commits waiting (R61). */
 	bool sync;
 	bool trace;
 	uint64_t without; /* faults that must not happen: bits of SimFault */

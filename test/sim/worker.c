@@ -216,7 +216,9 @@ facts_equal(const HaPg *a, const HaPg *b)
 {
 	return fact_bits(a) == fact_bits(b) && a->flush_lsn == b->flush_lsn && a->replay_lsn == b->replay_lsn &&
 		a->tli == b->tli && a->tli_start == b->tli_start && a->target_tli == b->target_tli &&
-		a->blocks == (b->blocks & ~(uint32_t) HA_BLOCK_OTHER_GENERATION) && a->commit_lsn == b->commit_lsn;
+		a->blocks == (b->blocks & ~(uint32_t) HA_BLOCK_OTHER_GENERATION) && a->commit_lsn == b->commit_lsn &&
+		a->waiting_lsn == b->waiting_lsn &&
+		(a->state != HA_PG_PRIMARY || memcmp(a->reported_lsn, b->reported_lsn, sizeof(a->reported_lsn)) == 0);
 }
 
 /* A real worker reads the facts in every turn; here only when that can matter. On promotions by hand see README.md. */

@@ -606,6 +606,16 @@ sub until_ready
 	return $self->run_ok('pg_haops', 'status', '--data', $self->data($name), '--wait', $DEADLINE - 5);
 }
 
+# With 1, commits wait for a standby however long it hangs, and with 0 the leader soon goes on without it (R61).
+# This waits until the named node leads, which it may do without accepting writes.
+sub require_standbys
+{
+	my ($self, $name, $least) = @_;
+
+	$self->until_true(sub { ($self->sql_or_error($name, 'SELECT pg_is_in_recovery()') // '') eq 'f' }, "$name leads");
+	return $self->run_ok(qw(pg_haops sync 1 --at-least), $least, '--data', $self->data($name));
+}
+
 # Until all these standbys are in the synchronous set, and know it: only then one of them can replace the leader.
 sub until_synchronous
 {

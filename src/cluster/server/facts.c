@@ -423,6 +423,11 @@ read_primary(HaPg *pg, const HaNode *node)
 	pg->state = HA_PG_PRIMARY;
 	pg->checkpointed = pg_atomic_read_u32(&ha_cluster_shmem->checkpoint_tli) == pg->tli;
 	pg->copies = ha_holders_copies();
+
+	/* In this order, no standby is blamed for a commit that it has just confirmed. */
+	if (ha_gate_waits(&node->gate))
+		pg->waiting_lsn = ha_gate_oldest_waiting_lsn();
+	ha_holders_read_reports(pg->reported_lsn);
 	pg->told_blocks = pg_atomic_read_u32(&ha_cluster_shmem->config_blocks) &
 		(HA_BLOCK_NOT_IN_CHARGE | HA_BLOCK_NO_RELOAD);
 	pg->told_blocks |= pg_atomic_read_u32(&ha_replication_shmem->tablespace_blocks);

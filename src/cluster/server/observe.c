@@ -14,6 +14,7 @@
 
 /* How long the readiness for a failover must have changed before an event says so. */
 #define UNREADY_HOLD_US (20 * 1000 * HA_US_PER_MS)
+#define LATE_STANDBY_HOLD_US (30 * 1000 * HA_US_PER_MS) /* A load or a short cut heals by itself. */
 #define READY_HOLD_US (5 * 1000 * HA_US_PER_MS)
 
 #define LEADERLESS_US (5 * 1000 * HA_US_PER_MS) /* beyond two election timeouts */
@@ -44,6 +45,16 @@ missed_member(const HaStatus *status)
 	return 0;
 }
 
+static HaUs
+hold_us(bool ready, HaReadiness readiness)
+{
+	if (ready)
+		return READY_HOLD_US;
+	if (readiness == HA_READINESS_NOT_SYNCHRONOUS)
+		return LATE_STANDBY_HOLD_US;
+	return UNREADY_HOLD_US;
+}
+
 /* The leader writes an event when a failover would not succeed any more, and when it would again. */
 static void
 watch_readiness(const HaStatus *status, HaEventLog log, HaNow now)
@@ -64,7 +75,7 @@ watch_readiness(const HaStatus *status, HaEventLog log, HaNow now)
 	if (differs_since_us == 0 || ready != was_ready)
 		differs_since_us = now.mono_us;
 	was_ready = ready;
-	if (now.mono_us - differs_since_us < (ready ? READY_HOLD_US : UNREADY_HOLD_US))
+	if (now.mono_us - differs_since_us < hold_us(ready, readiness))
 		return;
 	differs_since_us = 0;
 	ha_shmem_say_of(cause, HA_EVENT_WITH(readiness, ready ? HA_EV_READY : HA_EV_NOT_READY));

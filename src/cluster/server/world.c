@@ -408,6 +408,7 @@ take_times(HaEngine *engine)
 	pg_read_barrier();
 	loss_ms = (int32) pg_atomic_read_u32(&ha_cluster_shmem->max_failover_loss_ms);
 	times.silence_limit_ms = pg_atomic_read_u32(&ha_cluster_shmem->silence_limit_ms);
+	times.judges_pace = true;
 	times.loss_bounded = loss_ms >= 0;
 	times.max_failover_loss_ms = (uint32_t) Max(loss_ms, 0);
 	if (times.election_timeout_ms != 0 && times.heartbeat_interval_ms != 0 &&

@@ -30,6 +30,13 @@ ready_for_term(HaNode *node, HaEffects *fx, const HaMessage *m)
 	return false;
 }
 
+/* R61: the leader need not wait for a standby whose server is ending. */
+static bool
+is_ending(const HaNode *node)
+{
+	return node->times.judges_pace && node->role == HA_ROLE_RESIGNED && ha_node_is_data(node);
+}
+
 /* Tells the leader what this member holds; the answer to a round supports its lease. */
 static HaMessage *
 answer_round(HaNode *node, HaEffects *fx, HaId leader, HaUs round_us)
@@ -44,7 +51,15 @@ answer_round(HaNode *node, HaEffects *fx, HaId leader, HaUs round_us)
 	if (node->pg.no_wal && (r->blocks & HA_BLOCK_WAL_REMOVED) == 0)
 		r->blocks |= HA_BLOCK_NO_WAL;
 	r->primary = node->pg.state == HA_PG_PRIMARY;
+	r->stopping = is_ending(node);
 	return r;
+}
+
+void
+ha_follower_say_goodbye(HaNode *node, HaEffects *fx)
+{
+	if (node->leader != 0 && is_ending(node))
+		answer_round(node, fx, node->leader, 0);
 }
 
 /* This member's own leadership or campaign ends before it follows. */

@@ -20,6 +20,9 @@ extern void ha_follower_heartbeat(HaNode *node, HaEffects *fx, const HaMessage *
 /* The leader resigned: no commit of it is in flight, so nobody needs to wait for the election timeout. */
 extern void ha_follower_resign(HaNode *node, HaEffects *fx, const HaMessage *m);
 
+/* A standby that has just resigned tells its leader, with an answer to no round. */
+extern void ha_follower_say_goodbye(HaNode *node, HaEffects *fx);
+
 extern void ha_follower_progress(HaNode *node, HaEffects *fx);
 
 #endif

@@ -6,6 +6,7 @@
 #include "consensus/pure/change.h"
 #include "consensus/pure/leadership.h"
 #include "consensus/pure/loss_bound.h"
+#include "consensus/pure/pace.h"
 #include "consensus/pure/round.h"
 #include "consensus/pure/shift.h"
 #include "consensus/pure/silence.h"
@@ -302,6 +303,7 @@ ha_leader_progress(HaNode *node, HaEffects *fx)
 	publish_joined(node, fx);
 	if (node->role == HA_ROLE_OPENING || node->role == HA_ROLE_LEADER)
 	{
+		ha_pace_progress(node);
 		ha_shift_progress(node, fx);
 		ha_change_progress(node, fx);
 	}

@@ -25,6 +25,7 @@ ha_leadership_begin(HaNode *node, HaEffects *fx)
 		peer->acked_us = peer->asked_us = 0;
 		peer->stored = (HaVersion){0, 0};
 		peer->joined_term = 0;
+		peer->has_stopped = false;
 		peer->position = (HaPosition){0, 0};
 		peer->required_lsn = peer->missing_bytes = 0;
 	}
@@ -47,6 +48,7 @@ ha_leadership_begin(HaNode *node, HaEffects *fx)
 	node->committed = (HaVersion){0, 0};
 	node->pause_committed = false;
 	node->shift = HA_SHIFT_NONE;
+	node->pace = (HaPace){0};
 	node->request_number = 0;
 	node->drop_id = 0;
 	node->borrower = 0;

@@ -18,7 +18,7 @@ typedef enum HaMessageType
 	HA_MESSAGE_VOTE,		/* term (own, persisted), position, token */
 	HA_MESSAGE_VOTE_R,		/* term (the voter's), refusal, config if newer */
 	HA_MESSAGE_HEARTBEAT,	/* term, round_us, election_timeout_ms, committed, summary, config if not stored yet */
-	HA_MESSAGE_HEARTBEAT_R, /* term, round_us, version stored, joined_term, position, replay_lsn, blocks */
+	HA_MESSAGE_HEARTBEAT_R, /* term, round_us, version stored, joined_term, position, replay_lsn, blocks, stopping */
 	HA_MESSAGE_TIMEOUT_NOW, /* switchover to the receiver: term, round_us, position (the leader's end of WAL) */
 	HA_MESSAGE_RESIGN		/* resignation: term, round_us, position, stopping */
 } HaMessageType;
@@ -171,7 +171,7 @@ typedef struct HaMessage
 	HaLsn replay_lsn;	/* of a voter: HaPg.whole_lsn */
 	uint32_t blocks;
 	bool primary;
-	bool stopping;			  /* the server is being stopped cleanly: its last WAL is still to come */
+	bool stopping;			  /* a leader's server is stopped cleanly, so WAL is still to come; a standby's ends */
 	const HaConfig *config;	  /* NULL, or valid until the next step of the sender's (or receiver's) node */
 	uint32_t summary_count;	  /* <= HA_MEMBERS_MAX */
 	const HaSummary *summary; /* as config */

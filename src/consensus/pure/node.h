@@ -65,6 +65,10 @@ typedef struct HaPg
 	HaSet copies;		   /* primary: members that a clone or a rewind makes a copy of it */
 	bool held_shut;		   /* the operator's command is to end before this member accepts writes */
 	bool unreached;		   /* no other member can open a connection to this one, or its log hangs */
+
+	/* A primary has these (pace.h). */
+	HaLsn waiting_lsn;				   /* The oldest commit that waits for standbys ends here; 0 means none. */
+	HaLsn reported_lsn[HA_ID_MAX + 1]; /* Its WAL sender was told of this flush; 0 means that none streams. */
 } HaPg;
 
 /* What a deputy knows, which answers for a member while that is rewound or cloned (R38). */
@@ -72,6 +76,9 @@ typedef struct HaPg
 
 /* More WAL than this takes a noticeable time to stream or to replay. */
 #define HA_BACKLOG_BYTES ((HaLsn) 4 * 1024 * 1024)
+
+/* A member enters the synchronous set when it lacks at most this much WAL. */
+#define HA_SYNC_ENTER_LAG_BYTES (4 * HA_BACKLOG_BYTES)
 
 /* A standby with more than this to replay could not catch up while a switchover holds the writes. */
 #define HA_TRANSFER_BACKLOG_BYTES (16 * HA_BACKLOG_BYTES)
@@ -84,6 +91,7 @@ typedef struct HaTimes
 	bool loss_bounded; /* false: pg_haops.max_failover_loss is -1 */
 	uint32_t max_failover_loss_ms;
 	uint32_t silence_limit_ms; /* With 0 no commit is held for silent voters (R60). */
+	bool judges_pace;		   /* R61 applies. Only tests of the other rules turn it off. */
 } HaTimes;
 
 /* After so many messages in a row from an older run, the sender's state went back; its messages are not just late. */
@@ -103,7 +111,8 @@ typedef struct HaPeer
 	uint32_t blocks;
 	bool primary;
 	HaUs spoke_us;		  /* last message of any kind, in any term of this run; 0 = never. As heard_us below */
-	bool gone;			  /* it resigned and has not spoken since */
+	bool gone;			  /* it resigned, or its server is ending, and it has not spoken otherwise since */
+	bool has_stopped;	  /* Its last answer to this member has said that its server is ending (R61). */
 	uint32_t stale_count; /* messages in a row from an older run */
 	HaSet unreachable;	  /* these two as in HaSummary */
 	uint64_t missing_bytes;
@@ -131,6 +140,25 @@ typedef struct HaCommitAges
 	uint32_t count;
 	HaCommitBatch batch[HA_COMMIT_BATCHES]; /* oldest first */
 } HaCommitAges;
+
+/* How the standbys keep up with this leader (pace.h). */
+#define HA_PACE_STEPS 4
+
+typedef struct HaPaceOfMember
+{
+	bool is_late;
+	uint32_t offences; /* It has held up commits so often, without a long time in between. */
+	HaUs offended_us;
+	HaUs keeps_up_us; /* A late member has kept up since then; 0 means that it does not. */
+} HaPaceOfMember;
+
+typedef struct HaPace
+{
+	HaLsn flushed_lsn[HA_PACE_STEPS + 1]; /* The WAL ended here so many steps ago. */
+	HaUs next_note_us;
+	HaUs before_barrier_us; /* No change of the rule waited at its barrier then. */
+	HaPaceOfMember member[HA_ID_MAX + 1];
+} HaPace;
 
 /* The wait for a candidate that holds enough WAL (loss_bound.h). Every heartbeat resets it. */
 typedef struct HaLossWait
@@ -263,6 +291,7 @@ typedef struct HaNode
 	HaShift shift;
 	HaSyncRule shift_rule;
 	HaLsn barrier_lsn;
+	HaPace pace;
 	uint64_t request_number; /* its answer waits for the commit of the configuration, 0 = none */
 	HaId request_id;
 	HaId target;		/* of the switchover */

@@ -168,6 +168,17 @@ blocks_of(const HaNode *node, HaId id)
 	return ha_round_seen_ms(node, id) < COPY_BEGINS_MS ? blocks : blocks & ~(uint32_t) HA_BLOCK_BEING_COPIED;
 }
 
+/* The views would otherwise name a standby that has just stopped as the successor, for one more election timeout. */
+static uint32_t
+told_seen_ms(const HaNode *node, HaId id)
+{
+	uint32_t seen_ms = ha_round_seen_ms(node, id);
+
+	if (node->peer[id].has_stopped && seen_ms <= node->times.election_timeout_ms)
+		return node->times.election_timeout_ms + 1;
+	return seen_ms;
+}
+
 /* What this leader knows of each member, for the heartbeats. */
 static void
 summarize(HaNode *node)
@@ -182,7 +193,7 @@ summarize(HaNode *node)
 
 		node->summary[i] = (HaSummary){
 			.id = id,
-			.seen_ms = ha_round_seen_ms(node, id),
+			.seen_ms = told_seen_ms(node, id),
 			.joined_term = peer->joined_term,
 			.position = peer->position,
 			.replay_lsn = peer->replay_lsn,
@@ -284,6 +295,7 @@ ha_round_answer(HaNode *node, HaEffects *fx, const HaMessage *m)
 	peer->replay_lsn = m->replay_lsn;
 	peer->blocks = m->blocks;
 	peer->primary = m->primary;
+	peer->gone = peer->has_stopped = m->stopping;
 	peer->unreachable = m->unreachable;
 	peer->missing_bytes = m->position.lsn != 0 ? ha_loss_missing_bytes(node, m->position) : 0;
 	if (m->bound.term == 0 || m->bound.term == node->hard.term)

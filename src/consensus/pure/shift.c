@@ -4,9 +4,7 @@
 #include "consensus/pure/shift.h"
 
 #include "consensus/pure/leadership.h"
-
-/* A member enters the synchronous set when it lacks at most this much WAL. */
-#define ENTER_LAG_BYTES_MAX ((HaLsn) 16 * 1024 * 1024)
+#include "consensus/pure/pace.h"
 
 static bool
 rule_equal(const HaSyncRule *a, const HaSyncRule *b)
@@ -41,7 +39,23 @@ belongs(const HaNode *node, HaId id)
 		return false;
 	if (inside)
 		return fed || has_grace(node, peer);
-	return fed && peer->position.lsn + ENTER_LAG_BYTES_MAX >= node->pg.flush_lsn;
+	return fed && peer->position.lsn + HA_SYNC_ENTER_LAG_BYTES >= node->pg.flush_lsn;
+}
+
+/* These members would keep commits waiting (R61). */
+static HaSet
+slow_among(const HaNode *node, HaSet members)
+{
+	HaSet slow = 0;
+
+	for (HaSet s = members & ~ha_node_self(node); s != 0; s &= s - 1)
+	{
+		HaId id = ha_set_first(s);
+
+		if (ha_pace_is_slow(node, id, ha_set_has(node->hard.config.rule.sync_set, id)))
+			slow |= ha_set_of(id);
+	}
+	return slow;
 }
 
 /* The rule that suits the members that are alive now. */
@@ -51,6 +65,7 @@ wanted_rule(const HaNode *node)
 	const HaConfig *config = &node->hard.config;
 	HaSyncRule rule = {.sync = config->k_wanted > 0, .k = 0, .sync_set = 0};
 	uint32_t others;
+	HaSet slow;
 	HaSet willing;
 
 	if (!rule.sync)
@@ -61,11 +76,16 @@ wanted_rule(const HaNode *node)
 		if (belongs(node, ha_set_first(s)))
 			rule.sync_set |= ha_set_of(ha_set_first(s));
 	}
-	willing = (rule.sync_set & ~ha_config_never_sync(config)) | ha_node_self(node);
+	slow = slow_among(node, rule.sync_set);
+	willing = (rule.sync_set & ~ha_config_never_sync(config) & ~slow) | ha_node_self(node);
 	if ((uint32_t) ha_set_count(willing) > config->k_min)
 		rule.sync_set = willing;
 	others = (uint32_t) ha_set_count(rule.sync_set) - 1;
 	rule.k = config->k_wanted < others ? config->k_wanted : others;
+
+	/* A slow member is in the set only because k_min needs it. */
+	if ((rule.sync_set & slow) != 0 && rule.k > config->k_min)
+		rule.k = config->k_min;
 	if (rule.k < config->k_min)
 	{
 		/* Fewer than the operator allows: no member leaves the set, and writes wait (R35). */
@@ -87,7 +107,7 @@ satisfiable(const HaNode *node)
 		if (belongs(node, ha_set_first(s)))
 			holders |= ha_set_of(ha_set_first(s));
 	}
-	return ha_sync_satisfied(rule, node->hard.id, holders);
+	return ha_sync_satisfied(rule, node->hard.id, holders & ~slow_among(node, holders));
 }
 
 /* Publishes a gate with one rule, or with two (second may be NULL). */

@@ -229,6 +229,7 @@ ha_step(HaNode *node, const HaEvent *event, HaEffects *fx)
 			break;
 		case HA_EVENT_RESIGN:
 			ha_transfer_resign(node, fx, event->reason);
+			ha_follower_say_goodbye(node, fx);
 			break;
 	}
 

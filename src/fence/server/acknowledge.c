@@ -40,8 +40,8 @@ flushes_first(const HaGate *gate, HaLsn lsn)
 	return true;
 }
 
-bool
-ha_acknowledge_judge(HaPermit *permit, HaLsn lsn)
+static bool
+judge(HaPermit *permit, HaLsn lsn, bool *has_waited)
 {
 	bool patient = ha_process_is_foreign_worker();
 	HaUs deadline_us = 0;
@@ -90,11 +90,24 @@ ha_acknowledge_judge(HaPermit *permit, HaLsn lsn)
 		else if (deadline_us == 0)
 			deadline_us = now_us +
 				Max(ha_guc_fence_wait_ms, verdict == HA_GATE_OPEN ? LAG_WAIT_MS_MIN : 0) * HA_US_PER_MS;
+		ha_gate_await_standbys(lsn);
+		*has_waited = true;
 		if (ProcDiePending || (deadline_us != 0 && now_us >= deadline_us) ||
 			!(patient ? ha_gate_park : ha_gate_sleep)(poll_ms))
 			return false;
 		poll_ms = Min(poll_ms * 2, QUORUM_POLL_MS_MAX);
 	}
+}
+
+bool
+ha_acknowledge_judge(HaPermit *permit, HaLsn lsn)
+{
+	bool has_waited = false;
+	bool may_acknowledge = judge(permit, lsn, &has_waited);
+
+	if (has_waited)
+		ha_gate_await_standbys(0);
+	return may_acknowledge;
 }
 
 /* ---- The closed connection ---- */

@@ -281,6 +281,34 @@ ha_gate_commit_lsn(void)
 	return newest;
 }
 
+void
+ha_gate_await_standbys(HaLsn lsn)
+{
+	HaInFlight *in_flight = my_in_flight();
+
+	if (in_flight != NULL)
+		pg_atomic_write_u64(&in_flight->awaited_lsn, lsn);
+}
+
+/* PostgreSQL's queue needs a lock, which the ha worker must not wait for. A process that has left it reads as 0. */
+HaLsn
+ha_gate_oldest_waiting_lsn(void)
+{
+	HaLsn oldest = 0;
+
+	for (uint32 i = 0; i < ha_fence_shmem->in_flight_count; i++)
+	{
+		const volatile PGPROC *proc = &ProcGlobal->allProcs[i];
+		HaLsn lsn = pg_atomic_read_u64(&ha_fence_shmem->in_flight[i].awaited_lsn);
+
+		if (proc->syncRepState == SYNC_REP_WAITING)
+			lsn = proc->waitLSN;
+		if (lsn != 0 && (oldest == 0 || lsn < oldest))
+			oldest = lsn;
+	}
+	return oldest;
+}
+
 bool
 ha_gate_sleep(long timeout_ms)
 {

@@ -126,6 +126,12 @@ extern void ha_gate_slot_name(const char *member, char name[NAMEDATALEN]);
  */
 extern void ha_gate_record_commit(HaLsn lsn);
 
+/* A commit that waits for standbys in the fence says so with its end, and with 0 afterwards. */
+extern void ha_gate_await_standbys(HaLsn lsn);
+
+/* This is HaPg.waiting_lsn: of the commits that wait for standbys there or in PostgreSQL, the one that ends first. */
+extern HaLsn ha_gate_oldest_waiting_lsn(void);
+
 /* The highest LSN recorded since the server's start (HaPg.commit_lsn). Safe in a signal handler. */
 extern HaLsn ha_gate_commit_lsn(void);
 

@@ -193,6 +193,23 @@ holders(HaSet wanted, HaLsn lsn)
 	return set;
 }
 
+void
+ha_holders_read_reports(HaLsn reported_lsn[HA_ID_MAX + 1])
+{
+	HaOwners owners;
+
+	if (!ha_box_read(&ha_fence_shmem->owners_box, ha_fence_shmem->owners, &owners, sizeof(owners)))
+		return;
+	for (HaId id = 1; id <= HA_ID_MAX; id++)
+	{
+		uint64 sender = pg_atomic_read_u64(&ha_fence_shmem->sender[id]);
+		pid_t pid = (pid_t) (sender & (SENDS_COPY - 1));
+
+		if (pid != 0 && sender == sender_word(&owners.owner[id], pid))
+			reported_lsn[id] = flushed_by(pid);
+	}
+}
+
 bool
 ha_holders_satisfy(const HaGateView *view, HaLsn lsn)
 {

@@ -66,6 +66,9 @@ extern void ha_holders_begin_copy(const HaUuid *incarnation);
 /* The members that are being made a copy now, and not for longer than any copy takes. */
 extern HaSet ha_holders_copies(void);
 
+/* This function fills in HaPg.reported_lsn for the ha worker, so it takes no lock but spinlocks. */
+extern void ha_holders_read_reports(HaLsn reported_lsn[HA_ID_MAX + 1]);
+
 /* Of the ha worker, every turn: whom something prevents from leading; what he holds limits no loss (R40). */
 extern void ha_holders_publish_blocked(const HaNode *node);
 

@@ -90,6 +90,7 @@ ha_guc_times(HaTimes *times)
 {
 	times->election_timeout_ms = (uint32_t) ha_guc_election_timeout_ms;
 	times->heartbeat_interval_ms = (uint32_t) Min(ha_guc_heartbeat_interval_ms, ha_guc_election_timeout_ms / 3);
+	times->judges_pace = true;
 	times->silence_limit_ms = (uint32_t) ha_guc_silence_limit_ms;
 	times->loss_bounded = ha_guc_max_failover_loss_ms >= 0;
 	times->max_failover_loss_ms = (uint32_t) Max(ha_guc_max_failover_loss_ms, 0);

@@ -204,7 +204,9 @@ silence_allowed_ms(const HaStatus *status, HaEventLog log, HaId id)
 			restarts = false;
 	}
 	ms = restarts || !ha_set_has(status->config.voters, id) ? HA_MEMBERS_RESTART_MS : HA_MEMBERS_SILENT_MS;
-	return ms > status->election_timeout_ms ? ms : status->election_timeout_ms;
+
+	/* A standby that has stopped is shown as one millisecond beyond the election timeout, also if it only restarts. */
+	return ms > status->election_timeout_ms ? ms : status->election_timeout_ms + 1;
 }
 
 bool

@@ -143,6 +143,8 @@ ha_readiness(const HaStatus *status, HaId *best)
 		return (ha_config_arbiter(config) & config->voters) != 0 ? HA_READINESS_NONE_READY : HA_READINESS_NO_MAJORITY;
 	if (first == NULL)
 		return HA_READINESS_NONE_READY;
+	if (config->rule.sync && config->rule.k == 0 && !ha_set_has(ha_config_never_sync(config), first->id))
+		return HA_READINESS_NOT_SYNCHRONOUS;
 	if (!ha_data_quorum(&config->rule, status->id, left & ha_config_data_voters(config)))
 		return HA_READINESS_NO_DATA_QUORUM;
 	if (!would_win(status, first))

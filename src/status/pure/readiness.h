@@ -42,7 +42,11 @@
 	X(TWO_VOTERS, "automatic failover needs 3 voters, but this cluster has 2", \
 	  "自动切换需要 3 个投票成员，而本集群只有 2 个", \
 	  "add a witness with pg_haops witness, or a third node with pg_haops join", \
-	  "用 pg_haops witness 添加见证节点，或用 pg_haops join 添加第三个数据节点")
+	  "用 pg_haops witness 添加见证节点，或用 pg_haops join 添加第三个数据节点") \
+	X(NOT_SYNCHRONOUS, "commits wait for no standby, because none has kept up with the leader for long enough", \
+	  "提交目前不等待任何备库：还没有备库持续跟上主库", \
+	  "wait until a standby has kept up; if that does not happen, check its link and its disk", \
+	  "等待备库持续跟上主库；如果一直跟不上，请检查它的网络和磁盘")
 
 typedef enum HaReadiness
 {

@@ -30,6 +30,8 @@ is($cluster->until_writable(20), $leader, 'a leader and a standby');
 
 sub standby_is { my ($what) = @_; return $cluster->sql($leader, "SELECT $what FROM pg_stat_replication") eq 't' }
 
+$cluster->require_standbys($leader, 1);
+
 # Again when the standby was in the middle of a flush: then it writes nothing either.
 my ($client, $row) = (undef, 0);
 $cluster->until_true(
@@ -59,6 +61,7 @@ is($cluster->sql($leader, "SELECT count(*) FROM t WHERE i = $row"), '0', 'S31: n
 $disk->set($standby, '-');
 $client->{run}->finish;
 is($client->{out}, "$row\n", 'S31: it is, as soon as it is flushed');
+$cluster->require_standbys($leader, 0);
 
 # ---- S7 ----
 my $postmaster = $cluster->postmaster($leader);

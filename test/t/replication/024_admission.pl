@@ -78,6 +78,8 @@ is($unknown, '', 'a session that brought nothing along has nothing');
 
 # ---- Who counts ----
 
+$cluster->require_standbys($leader, 1);
+
 # The one gets no WAL, and its slot is free; the other one gets it, and says nothing.
 my @frozen = (process($one, 'startup'), process($other, 'walreceiver'));
 my $receiver = process($one, 'walreceiver');
@@ -108,6 +110,7 @@ is($out, '', "E7, R31: what it has flushed counts for nothing");
 kill 'CONT', @frozen;
 $client->finish;
 is($out, "INSERT 0 1\n", 'the members have it: acknowledged');
+$cluster->require_standbys($leader, 0);
 $cluster->until_streaming($one, $leader);
 
 # ---- A member that was taken out, and one that has its name ----

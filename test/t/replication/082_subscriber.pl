@@ -37,6 +37,7 @@ publish("BEGIN; INSERT INTO t VALUES (1); PREPARE TRANSACTION 'x'");
 $cluster->until_true(sub { $cluster->sql($leader, 'SELECT count(*) FROM pg_prepared_xacts') eq '1' }, 'prepared');
 $cluster->until_true(sub { confirmed() }, 'that is confirmed');
 
+$cluster->require_standbys($leader, 1);
 my $sender = $cluster->sql($leader, 'SELECT pid FROM pg_stat_replication');
 kill 'STOP', $sender;
 publish("COMMIT PREPARED 'x'");
@@ -47,6 +48,7 @@ $cluster->pass_time(3);
 ok(!confirmed(), 'nor by the next worker');
 
 kill 'KILL', $cluster->pids($leader), $sender;
+$cluster->require_standbys($standby, 0);
 is($cluster->until_writable(30, $standby), $standby, 'the leader is lost');
 publish('INSERT INTO t VALUES (2)');
 $cluster->until_true(sub { row_is_there($standby, 2) }, 'the new leader subscribes', 60);

@@ -22,7 +22,7 @@ follower(void)
 	HaEffects fx;
 
 	sample_hard(&hard);
-	ha_node_start(&node, &hard, (HaTimes){3000, 500, true, 5000, 0}, now, 1, &fx);
+	ha_node_start(&node, &hard, (HaTimes){3000, 500, true, 5000, 0, false}, now, 1, &fx);
 	node.leader = 1;
 	assert_null(ha_invariant_violated(&node, true));
 	return node;

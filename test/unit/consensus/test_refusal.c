@@ -40,7 +40,7 @@ start_voter(void)
 {
 	HaEffects fx;
 
-	ha_node_start(&voter, &hard, (HaTimes){3000, 500, true, 5000, 0}, now, 1, &fx);
+	ha_node_start(&voter, &hard, (HaTimes){3000, 500, true, 5000, 0, false}, now, 1, &fx);
 	(void) step(&voter, (HaEvent){.kind = HA_EVENT_PG, .pg = &pg});
 }
 

@@ -146,6 +146,16 @@ test_data_quorum(void **state)
 }
 
 static void
+test_standby_outside_the_synchronous_set(void **state)
+{
+	(void) state;
+	status.config.rule = (HaSyncRule){true, 0, ha_set_of(1)};
+	expect(HA_READINESS_NOT_SYNCHRONOUS, 2);
+	status.config.member[1].flags |= HA_MEMBER_NEVER_SYNC;
+	expect(HA_READINESS_NO_DATA_QUORUM, 2);
+}
+
+static void
 test_the_furthest_wins(void **state)
 {
 	(void) state;
@@ -205,6 +215,7 @@ main(void)
 		cmocka_unit_test_setup(test_two_voters, start),
 		cmocka_unit_test_setup(test_blocked_standby, start),
 		cmocka_unit_test_setup(test_data_quorum, start),
+		cmocka_unit_test_setup(test_standby_outside_the_synchronous_set, start),
 		cmocka_unit_test_setup(test_the_furthest_wins, start),
 		cmocka_unit_test_setup(test_lagging_or_disconnected, start),
 		cmocka_unit_test(test_texts),
