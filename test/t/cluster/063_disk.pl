@@ -61,7 +61,11 @@ is($cluster->sql($leader, "SELECT count(*) FROM t WHERE i = $row"), '0', 'S31: n
 $disk->set($standby, '-');
 $client->{run}->finish;
 is($client->{out}, "$row\n", 'S31: it is, as soon as it is flushed');
+
+# The standby has kept a commit waiting. It leaves the synchronous set now, and can take over when it is back (R61).
 $cluster->require_standbys($leader, 0);
+$cluster->pass_time(1);
+$cluster->until_synchronous($standby);
 
 # ---- S7 ----
 my $postmaster = $cluster->postmaster($leader);
