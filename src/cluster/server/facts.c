@@ -280,7 +280,10 @@ patience_us(const HaNode *node, HaUs heard_us)
 	const HaPeer *last = &node->peer[node->hard.config.leader];
 	HaUs timeout_us = node->times.election_timeout_ms * HA_US_PER_MS;
 
-	if (pg_atomic_read_u32(&ha_settings_shmem->locks_out) != 0 && (last->gone || last->spoke_us > heard_us))
+	/* A resignation stands until the next heartbeat, whatever else the leader sends before it stops. */
+	bool may_restart = node->wait.resigned || last->spoke_us > heard_us;
+
+	if (pg_atomic_read_u32(&ha_settings_shmem->locks_out) != 0 && may_restart)
 		return HA_MEMBERS_RESTART_MS * HA_US_PER_MS + 2 * timeout_us;
 	return timeout_us / 2;
 }
