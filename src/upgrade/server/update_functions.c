@@ -104,7 +104,7 @@ list_result_columns(const char *text, FunctionCallInfo fcinfo)
 static Datum
 in_sandbox(Work work, FunctionCallInfo fcinfo)
 {
-	Datum result;
+	volatile Datum result = 0;
 
 	ha_rights_begin(InvalidOid, text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	PG_TRY();
