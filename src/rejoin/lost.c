@@ -48,15 +48,16 @@ for_each(const HaLost *lost, const char *directory, bool (*each)(void *self, con
 {
 	DIR *dir = opendir(directory);
 	struct dirent *entry;
-	bool ok = dir != NULL || ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, directory);
+	bool ok = true;
 
+	if (dir == NULL)
+		return ha_file_fault(fault, HA_FILE_OPEN_DIRECTORY, directory);
 	while (ok && (entry = readdir(dir)) != NULL)
 	{
 		if (entry->d_name[0] != '.' && (lost == NULL || wanted(lost, entry->d_name)))
 			ok = each(self, entry->d_name, fault);
 	}
-	if (dir != NULL)
-		closedir(dir);
+	closedir(dir);
 	return ok;
 }
 

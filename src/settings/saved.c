@@ -86,12 +86,16 @@ replace_file(const HaLocal *local, const char *name, const char *text, HaFault *
 {
 	HaPath path = ha_path("%s/%s", local->config, name);
 	HaPath kept = ha_path("%s.before-restore", path.text);
-	char *before = strcmp(local->config, local->data) != 0 ? ha_settings_read(local->config, name) : NULL;
-	bool ok = (text != NULL || ha_fault(fault, NULL, "out of memory")) &&
-		(before == NULL || ha_files_exists(kept.text) ||
-		 ha_files_write(kept.text, before, strlen(before), 0600, fault)) &&
-		ha_files_edit(path.text, text, strlen(text), fault);
+	char *before = NULL;
+	bool ok = true;
 
+	if (text == NULL)
+		return ha_fault(fault, NULL, "out of memory");
+	if (strcmp(local->config, local->data) != 0)
+		before = ha_settings_read(local->config, name);
+	if (before != NULL && !ha_files_exists(kept.text))
+		ok = ha_files_write(kept.text, before, strlen(before), 0600, fault);
+	ok = ok && ha_files_edit(path.text, text, strlen(text), fault);
 	free(before);
 	return ok;
 }

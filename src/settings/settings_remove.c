@@ -398,12 +398,20 @@ write_plain(Plain *plain, const char *altered, bool archives, HaFault *fault)
 	char *read = ha_files_read(ha_path("%s/" HA_LEDGER_FILE, local->data).text, HA_LEDGER_SIZE, NULL);
 	const char *ledger = read != NULL ? read : "";
 	char *text = ha_files_read(path.text, CONF_BYTES_MAX, &plain->size);
-	bool ok = text != NULL || ha_file_fault(fault, HA_FILE_READ, path.text);
+	bool ok;
 
+	if (text == NULL)
+	{
+		ha_file_fault(fault, HA_FILE_READ, path.text);
+		free(read);
+		return false;
+	}
 	plain->fault = fault;
 	plain->size = 2 * plain->size + 16 * sizeof(plain->libraries) + 4 * HA_LEDGER_SIZE;
-	ok = ok && ((plain->text = calloc(plain->size, 1)) != NULL || ha_fault(fault, NULL, "out of memory")) &&
-		make_plain(plain, text, ledger, false) && make_plain(plain, text, ledger, true) &&
+	plain->text = calloc(plain->size, 1);
+	if (plain->text == NULL)
+		ha_fault(fault, NULL, "out of memory");
+	ok = plain->text != NULL && make_plain(plain, text, ledger, false) && make_plain(plain, text, ledger, true) &&
 		keep_secrets(ledger, text, altered, fault) && keep_libraries(plain) && add_demands(plain) &&
 		(!archives || keep_archiving(plain, altered, fault)) &&
 		(plain->was_member || plain_value(plain, "synchronous_standby_names").text[0] == '\0' ||

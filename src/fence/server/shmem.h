@@ -45,7 +45,7 @@ typedef union HaInFlight
 		/* End of the last user's commit that a process in this place has acknowledged. */
 		pg_atomic_uint64 commit_lsn;
 		pg_atomic_uint64 awaited_lsn; /* Its commit waits in the fence until standbys have this; 0 means none. */
-		pg_atomic_uint32 parked; /* 1 = a worker that writes nothing until the gate is open (gate.h) */
+		pg_atomic_uint32 parked;	  /* 1 = a worker that writes nothing until the gate is open (gate.h) */
 	};
 	char pad[PG_CACHE_LINE_SIZE];
 } HaInFlight;
