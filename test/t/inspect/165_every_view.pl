@@ -113,7 +113,12 @@ every_view('n2', 'watcher', 'standby, pg_monitor');
 {
 	my %is = map { $_ => 1 } split /\n/, sql("SELECT name FROM pg_settings WHERE name LIKE 'pg\\_haops.%'");
 	open(my $page, '<', 'docs/reference/settings.md') or die $!;
-	my %told = map { $_ => 1 } join('', <$page>) =~ /`(pg_haops\.[a-z_]+)`/g;
+	my $text = join('', <$page>);
+	close($page);
+
+	# The first column of the table "Renamed settings" has the names that are no longer settings.
+	$text =~ s/^\| `pg_haops\.[a-z_]+` (?=\| `pg_haops\.[a-z_]+` \|$)//mg;
+	my %told = map { $_ => 1 } $text =~ /`(pg_haops\.[a-z_]+)`/g;
 	is(join(' ', grep { !$told{$_} } sort keys %is), '', 'docs/reference/settings.md describes every setting');
 	# These are not to be set by people, and not shown
 	delete $told{'pg_haops.conf'};    # a file
