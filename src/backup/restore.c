@@ -144,6 +144,25 @@ move_tablespaces(const HaRestore *restore, HaFault *fault)
 	return ok;
 }
 
+/*
+ * PostgreSQL reads ahead, and ends the recovery too early when it meets a page of a timeline that its target does not
+ * have. So the segment in which a later timeline begins is cut at the target.
+ */
+[[nodiscard]] static bool
+write_up_to_target(const HaPlan *plan, HaLsn start, uint8_t *bytes, const char *path, HaFault *fault)
+{
+	uint32_t size = plan->catalog->wal.files.segment_bytes;
+	HaScan scan = ha_plan_scan(plan);
+	uint64_t needed = plan->expected_lsn - start;
+	HaWalFile file;
+
+	if (!ha_scan_load(&scan, start, bytes, &file, fault))
+		return false;
+	if (needed < size)
+		memset(bytes + needed, 0, size - needed);
+	return ha_files_write(path, bytes, size, 0600, fault);
+}
+
 /* Exactly the files that the plan has read, under the names by which a recovery to its last timeline asks for them. */
 static bool
 lay_out_wal(const HaRestore *restore, const char *work, HaFault *fault)
@@ -154,9 +173,11 @@ lay_out_wal(const HaRestore *restore, const char *work, HaFault *fault)
 	HaScan scan = ha_plan_scan(plan);
 	HaLsn first = scan.own != NULL ? scan.own_end : plan->backup->start_lsn;
 	uint8_t *bytes = malloc(size);
-	bool ok = bytes != NULL || ha_fault(fault, NULL, "out of memory");
+	bool ok = true;
 	HaReadahead ahead;
 
+	if (bytes == NULL)
+		return ha_fault(fault, NULL, "out of memory");
 	ha_readahead_begin(&ahead, &wal->archive, first, plan->expected_lsn, 0);
 	for (HaLsn start = first - first % size; ok && start < plan->expected_lsn; start += size)
 	{
@@ -169,7 +190,11 @@ lay_out_wal(const HaRestore *restore, const char *work, HaFault *fault)
 		ha_readahead_advance(&ahead, start);
 		ha_windows_file_name(file, size, name);
 		to = ha_path("%s/%s", work, name);
-		file.tli = ha_windows_tli_at(wal->line, last);
+		if (file.tli != ha_windows_tli_at(wal->line, last))
+		{
+			ok = write_up_to_target(plan, start, bytes, to.text, fault);
+			continue;
+		}
 		if (scan.own == NULL)
 			local = ha_archive_kept_path(&wal->archive, start);
 		else if (!plan->own_only && ha_windows_is_whole(&wal->files, wal->line, start))

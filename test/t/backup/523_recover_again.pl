@@ -51,6 +51,16 @@ sub keep_secret
 	return;
 }
 
+# A recovery to this commit begins its timeline with a record that goes on in the next page of the WAL.
+sub commit_near_end_of_page
+{
+	my $room = "(8192 - (pg_current_wal_insert_lsn() - '0/0') % 8192)::int";
+	my $commit = "SELECT pg_logical_emit_message(true, 'pad', repeat('x', ($room + 8192 - 160) % 8192))";
+
+	return $cluster->until_true(sub { $backup->sql($commit); $backup->sql("SELECT $room < 100") eq 't' },
+		'a commit ends near the end of a page');
+}
+
 sub serve_again
 {
 	$cluster->until_true(sub { $backup->sql("SELECT rolcanlogin FROM pg_roles WHERE rolname = 'haops_backup'") eq 't' },
@@ -71,6 +81,7 @@ my $with_odd_locale = $backup->now;
 $backup->sql($_) for 'DELETE FROM t', 'DROP DATABASE odd';
 until_saved(qr/^protection = 'backup server,--at-least 1,channel ops,file keys.unsaved.conf,'\nlocales = '[^x]*$/m);
 $backup->sql('INSERT INTO t SELECT FROM generate_series(1, 100)');
+commit_near_end_of_page();
 my $early = $backup->now;
 $backup->sql('INSERT INTO t SELECT FROM generate_series(1, 500)');
 my $good = $backup->now;
