@@ -121,6 +121,7 @@ $hostile->do("$hostile_settings; CREATE EXTENSION pg_haops; RESET ALL");
 is_deeply(catalog('hostile', $hostile), $fresh, 'settings of the session do not change what is installed');
 
 my @releases = HaRelease::releases('all');
+my ($release_1_3) = grep { $_->[0] eq '1.3' } @releases;
 for my $release (@releases)
 {
 	my ($version, $commit) = @$release;
@@ -283,7 +284,7 @@ for my $release (grep { $_->[0] =~ /^1[.][0-3]$/ && $_->[1] ne 'eb54adda' } @rel
 
 subtest 'the check of a domain does not run with the rights of a view or a rule' => sub
 {
-	my $db = database('planted', $releases[-1]);
+	my $db = database('planted', $release_1_3);
 
 	$db->do(q{CREATE SCHEMA app AUTHORIZATION app; SET ROLE app; GRANT USAGE ON SCHEMA app TO PUBLIC;
 		CREATE DOMAIN app.tag AS text; CREATE TABLE app.jobs (tags app.tag[]); CREATE SEQUENCE app.calls;
@@ -308,7 +309,7 @@ subtest 'the check of a domain does not run with the rights of a view or a rule'
 
 subtest 'rules that the update cannot simply parse' => sub
 {
-	my $db = database('elsewhere', $releases[-1]);
+	my $db = database('elsewhere', $release_1_3);
 
 	$db->do(q{UPDATE haops.alert_rule SET enabled = true,
 			query = 'SELECT b.database, b.username, b.application, max(b.held_up) AS value FROM haops.blockers b'
@@ -322,7 +323,7 @@ subtest 'rules that the update cannot simply parse' => sub
 
 subtest 'a foreign key to the rules' => sub
 {
-	my $db = database('notes', $releases[-1]);
+	my $db = database('notes', $release_1_3);
 
 	$db->do(qq{CREATE TABLE note (rule text REFERENCES haops.alert_rule ON DELETE CASCADE);
 		INSERT INTO note VALUES ('witness_down'); $update});
