@@ -122,6 +122,10 @@ is_deeply(catalog('hostile', $hostile), $fresh, 'settings of the session do not 
 
 my @releases = HaRelease::releases('all');
 my ($release_1_3) = grep { $_->[0] eq '1.3' } @releases;
+
+# The trigger calls the library, which serves only the catalog of the last release.
+my $unchecked_rules = 'ALTER TABLE haops.alert_rule DISABLE TRIGGER written';
+
 for my $release (@releases)
 {
 	my ($version, $commit) = @$release;
@@ -286,13 +290,15 @@ subtest 'the check of a domain does not run with the rights of a view or a rule'
 {
 	my $db = database('planted', $release_1_3);
 
+	$db->do($unchecked_rules);
 	$db->do(q{CREATE SCHEMA app AUTHORIZATION app; SET ROLE app; GRANT USAGE ON SCHEMA app TO PUBLIC;
 		CREATE DOMAIN app.tag AS text; CREATE TABLE app.jobs (tags app.tag[]); CREATE SEQUENCE app.calls;
 		GRANT ALL ON app.jobs, app.calls TO PUBLIC; RESET ROLE;
 		CREATE VIEW overview AS SELECT count(*) FROM haops.alert_history, app.jobs WHERE tags = '{stuck}';
 		CREATE FUNCTION stuck() RETURNS bigint
 			RETURN (SELECT count(*) FROM haops.alerts, app.jobs WHERE tags = '{stuck}');
-		INSERT INTO haops.alert_rule (name, query) VALUES ('stuck', $$SELECT FROM app.jobs WHERE tags = '{stuck}'$$);
+		INSERT INTO haops.alert_rule (name, changed_at, summary, query)
+			VALUES ('stuck', now(), 'x', $$SELECT FROM app.jobs WHERE tags = '{stuck}'$$);
 		SET ROLE app;
 		CREATE FUNCTION app.call() RETURNS boolean LANGUAGE plpgsql AS $$BEGIN RETURN nextval('app.calls') > 0; END$$;
 		CREATE FUNCTION app.planted() RETURNS boolean IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN app.call(); END'});
@@ -311,11 +317,12 @@ subtest 'rules that the update cannot simply parse' => sub
 {
 	my $db = database('elsewhere', $release_1_3);
 
-	$db->do(q{UPDATE haops.alert_rule SET enabled = true,
+	$db->do($unchecked_rules);
+	$db->do(q{UPDATE haops.alert_rule SET enabled = true, changed_at = now(),
 			query = 'SELECT b.database, b.username, b.application, max(b.held_up) AS value FROM haops.blockers b'
 				|| ' GROUP BY 1, 2, 3' WHERE name = 'blocks_many';
-		INSERT INTO haops.alert_rule (name, databases, query) VALUES
-			('shop', '{shop}',
+		INSERT INTO haops.alert_rule (name, changed_at, summary, databases, query) VALUES
+			('shop', now(), 'x', '{shop}',
 			'SELECT max(held_up) + (SELECT count(*) FROM public.orders) AS value FROM haops.blockers')});
 	like($db->error($update), qr/DETAIL: +alert rule shop: column "held_up" does not exist$/m,
 		'one for another database is named, and not one with the query of the first release');
