@@ -17,7 +17,8 @@ sub start_with
 	my ($self, $node, $settings) = @_;
 
 	open(my $conf, '>>', "$node->{dir}/postgresql.conf") or die "bench: $!\n";
-	print $conf "port = $node->{sql_port}\ncluster_name = $node->{name}\n$settings\n";
+	print $conf "listen_addresses = '$node->{host}'\n",
+	  "port = $node->{sql_port}\ncluster_name = $node->{name}\n$settings\n";
 	close($conf);
 	$self->SUPER::start($node);
 	return wait_for("$node->{name} to start", 300, sub { eval { $self->sql($node, 'SELECT 1') } },
@@ -32,7 +33,7 @@ sub follow
 	$self->run($node, "$self->{bin}/pg_basebackup", qw(-R -c fast -D), $node->{dir}, '-d', $self->conninfo($leader)
 		. " application_name=$node->{name} sslmode=require sslcert=/nonexistent");
 	$self->start_with($node, '');
-	open($self->{session}, '|-', "$self->{bin}/psql", qw(-Xq -o /dev/null), $self->conninfo($node))
+	open($self->{session}, '|-', $self->outside("$self->{bin}/psql"), qw(-Xq -o /dev/null), $self->conninfo($node))
 		or die "bench: $!\n";
 	$self->{session}->autoflush;
 	return;
@@ -43,7 +44,11 @@ sub build
 	my ($self) = @_;
 	my ($first, $second) = $self->nodes;
 
+	$self->make_namespaces if $self->{namespaces};
 	$self->run($first, "$self->{bin}/initdb", qw(-k -A trust -U postgres), $first->{dir});
+	open(my $hba, '>>', "$first->{dir}/pg_hba.conf") or die "bench: $!\n";
+	print $hba map { "host $_ postgres samenet trust\n" } qw(all replication);
+	close($hba);
 	$self->run($first, qw(openssl req -x509 -nodes -subj /CN=bare -newkey ec -pkeyopt ec_paramgen_curve:P-256),
 		'-keyout', "$first->{dir}/server.key", '-out', "$first->{dir}/server.crt");
 	$self->start_with($first, "ssl = on\nwal_keep_size = 256MB\nunix_socket_directories = '$self->{work}'\n"

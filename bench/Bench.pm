@@ -67,7 +67,8 @@ sub run_ok
 # The cluster
 #
 
-# mode: async or sync; topology: 3, 2w or 2; port: the first of the ports; namespaces: true = one for each member;
+# mode: auto (the default), async or sync;
+# topology: 3, 2w or 2; port: the first of the ports; namespaces: true = one for each member;
 # plain: true = WAL is streamed without TLS; web: true = nodes answer HTTP requests.
 # slow_link: the command that delays the packets between members, which need namespaces.
 # label: begins the names of its members; bin: other programs than BIN; etcd: true = with an etcd of its own.
@@ -210,7 +211,7 @@ sub build
 	my ($first, @others) = @{ $self->{members} };
 	my $key = "$first->{dir}/pg_haops/pgsql_tmp/key";
 	my $through = "$first->{host}:$first->{peer_port}";
-	my @sync = $self->{mode} eq 'sync' ? ('--sync', 1) : ();
+	my @sync = @{ { auto => [], async => [qw(--sync 0)], sync => [qw(--sync 1)] }->{ $self->{mode} } };
 	my @plain = $self->{plain} ? ('--set', 'pg_haops.replication_options=sslmode=disable channel_binding=disable') : ();
 
 	$self->make_namespaces if $self->{namespaces};

@@ -14,14 +14,15 @@ use constant SETTLE_S => 5;
 use constant GAP_S => 0.1;		# A longer time between two acknowledgements counts as time without writes.
 
 my %option = (runs => 1, topology => '3', clients => 8, 'load-s' => 10, port => 26400, 'cut-s' => '1,4,30',
-	'round-trip-ms' => 0, 'packet-loss' => 0, compare => '');
+	mode => 'auto', 'round-trip-ms' => 0, 'packet-loss' => 0, compare => '');
 GetOptions(\%option, qw(fault=s runs=i topology=s clients=i load-s=i port=i cut-s=s round-trip-ms=i packet-loss=f),
-	'compare=s') or exit 2;
+	'compare=s', 'mode=s') or exit 2;
 my @labels = split(/,/, $option{compare});
 die "usage: see bench/loss\n" if @ARGV || $option{runs} < 1 || $option{topology} !~ /^(?:3|2w)$/ ||
+	$option{mode} !~ /^(?:auto|async|sync)$/ ||
 	$option{'cut-s'} !~ /^\d+(?:,\d+)*$/ || grep { !/^(?:patroni|[0-9a-f]{8})$/ } @labels;
 
-my %common = (mode => 'async', namespaces => 1, %option{qw(topology port)},
+my %common = (namespaces => 1, %option{qw(mode topology port)},
 	$option{'round-trip-ms'} || $option{'packet-loss'}
 	? (slow_link => [ "$ENV{PLACE}/slow_link", $option{'round-trip-ms'} / 2, $option{'packet-loss'} ]) : ());
 my @clusters = Bench->new(%common);
@@ -52,7 +53,9 @@ sub await_health
 
 	wait_for('a healthy cluster', HEAL_S, sub { $since = now() if !$prober->healthy; now() > $since + SETTLE_S },
 		sub { $prober->pump(0.01, sub { $cluster->supervise }) });
-	return $cluster->member($prober->{acks}[-1][2]);
+	my $leader = $cluster->member($prober->{acks}[-1][2]);
+	$cluster->await_ready($leader);
+	return $leader;
 }
 
 # The clients still reach the leader that is cut off, as an application at its site does.
@@ -82,6 +85,8 @@ sub cut_leader
 
 sub measure_cuts
 {
+	my $lost = 0;
+
 	for my $seconds (split(/,/, $option{'cut-s'}))
 	{
 		for my $cluster (@clusters)
@@ -92,9 +97,10 @@ sub measure_cuts
 				  . "median %.2f s without writes\n", $seconds, name_of($cluster), sum0(map { $_->{moved} } @runs),
 				scalar @runs, sum0(map { $_->{lost} } @runs), max(map { $_->{lost_s} } @runs),
 				median(map { $_->{idle_s} } @runs));
+			$lost += sum0(map { $_->{lost} } @runs) if $cluster == $clusters[0];
 		}
 	}
-	return 0;
+	return $lost > 0 && $option{mode} ne 'async';
 }
 
 # pgbench ends with an error as soon as one commit has failed.

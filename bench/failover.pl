@@ -22,7 +22,7 @@ use constant LOAD_S => 5;		# with --scale: of pgbench, between a checkpoint and 
 use constant SETTLE_S => 3;		# healed for so long before the next run
 use constant WAL_MB_SQL => 'SELECT (pg_current_wal_lsn() - redo_lsn) / 1024 ^ 2 FROM pg_control_checkpoint()';
 
-my %option = (runs => 1, mode => 'async', topology => '3', port => 26300, 'interval-ms' => 5);
+my %option = (runs => 1, mode => 'auto', topology => '3', port => 26300, 'interval-ms' => 5);
 GetOptions(\%option, 'fault=s', 'runs=i', 'mode=s', 'topology=s', 'json', 'port=i', 'interval-ms=i', 'compare-plain',
 	'client=s', 'load-mb=i', 'away-s=i', 'consensus=s', 'compare=s', 'scale=i', 'rate=i', 'quiet-s=i', 'set=s@',
 	'pooler=s', 'readers')
@@ -35,7 +35,8 @@ my $fault = $option{fault} // '';
 my %ends_itself = map { $_ => 1 } qw(kill host switchover rolling);	# nothing has to be undone later
 my %faults_of = (bare => qr/^kill$/, patroni => qr/^(?:kill|partition|switchover)$/);
 die "usage: see bench/failover\n"
-	if $fault !~ /^(?:kill|host|power|switchover|rolling|freeze|partition|stop)$/ || $option{mode} !~ /^a?sync$/ ||
+	if $fault !~ /^(?:kill|host|power|switchover|rolling|freeze|partition|stop)$/ ||
+	$option{mode} !~ /^(?:auto|async|sync)$/ ||
 	($option{pooler} && ($option{pooler} !~ /^(?:pgbouncer|haproxy)$/ || $fault eq 'partition' || @others || @kinds)) ||
 	$option{topology} !~ /^(?:3|2w)$/ || $option{runs} < 1 || @ARGV ||
 	$option{consensus} !~ /^(?:builtin|etcd)$/ || (@others && (@kinds || $option{'load-mb'})) ||

@@ -13,13 +13,13 @@ use Prober;
 use constant BOOT_S => 30;		# a leader without power boots after this time if nobody has taken over
 use constant HEAL_S => 120;
 
-my %option = (fault => '', runs => 1, topology => '3', clients => 8, 'load-s' => 3, port => 26400);
-GetOptions(\%option, 'fault=s', 'runs=i', 'topology=s', 'clients=i', 'load-s=i', 'port=i') or exit 2;
+my %option = (fault => '', mode => 'auto', runs => 1, topology => '3', clients => 8, 'load-s' => 3, port => 26400);
+GetOptions(\%option, 'fault=s', 'mode=s', 'runs=i', 'topology=s', 'clients=i', 'load-s=i', 'port=i') or exit 2;
 my @faults = split(/,/, $option{fault});
 die "usage: see bench/loss\n" if @ARGV || !@faults || $option{runs} < 1 || $option{topology} !~ /^(?:3|2w)$/ ||
-	grep { !/^(?:backend|postmaster|power)$/ } @faults;
+	$option{mode} !~ /^(?:auto|async|sync)$/ || grep { !/^(?:backend|postmaster|power)$/ } @faults;
 
-my $cluster = Bench->new(mode => 'async', %option{qw(topology port)});
+my $cluster = Bench->new(%option{qw(mode topology port)});
 my ($work, $pgbench) = ($cluster->{work}, "$ENV{BIN}/pgbench");
 my $prober;
 END { local $? = 0; $cluster->remove if $cluster }
@@ -128,7 +128,8 @@ for my $fault (@faults)
 	printf("%s: %d of %d acknowledged commits lost; %d of %d failed over; outage median %.3f s, worst %.3f s\n", $fault,
 		$lost, $acked, $over, scalar @results,
 		($outages[ $#outages / 2 ] + $outages[ @outages / 2 ]) / 2, $outages[-1]);
-	$failed = 1 if $fault eq 'power' ? $over < @results : $lost > 0;
+	$failed = 1 if $fault eq 'power' && $over < @results;
+	$failed = 1 if $lost > 0 && ($fault ne 'power' || $option{mode} ne 'async');
 }
 $prober->end;
 exit $failed;

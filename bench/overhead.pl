@@ -23,8 +23,8 @@ die "usage: see bench/overhead\n"
 	$option{consensus} !~ /^(?:builtin|etcd)$/ || $option{compare} && (!$ENV{COMPARED_BIN} || $option{pairs} < 1);
 $option{seconds} //= $option{compare} ? 60 : 2;
 my $with_etcd = $option{consensus} eq 'etcd';
-my $ours = Bench->new(mode => 'sync', topology => $with_etcd ? '2' : '2w', etcd => $with_etcd, port => $option{port},
-	web => 1);
+my $ours = Bench->new(mode => $option{compare} ? 'sync' : 'auto', port => $option{port},
+	topology => $with_etcd ? '2' : '2w', etcd => $with_etcd, web => 1);
 my $plain = BareCluster->new(topology => '2', label => 'plain', port => $option{port} + 40,
 	settings => "synchronous_standby_names = '*'\nshared_preload_libraries = 'pg_stat_statements'");
 my $theirs = $option{compare} && Bench->new(%$ours{qw(mode topology etcd web)}, label => 'compared',

@@ -12,6 +12,8 @@ use strict;
 use warnings;
 use IO::Socket::UNIX;
 use List::Util ();
+use POSIX ();
+use Time::HiRes ();
 
 my %kind;
 
@@ -115,6 +117,29 @@ $kind{'freeze checkpointer'} = { begin => stop_titled(qr/: checkpointer/) };
 $kind{'crash backend'} = { begin => \&crash_backend };
 $kind{'stop'} = { begin => \&stop_server };
 $kind{'restart'} = { begin => sub { stop_server(@_[ 0 .. 2 ], 0); return } };
+
+# The standby's WAL receiver stands still and runs in turn, for these times.
+sub stutter
+{
+	my ($stopped_s, $running_s) = @_;
+	return sub {
+		my ($cluster, $victim) = @_;
+		my @receivers = $cluster->titled($victim, qr/walreceiver/) or return;
+		my $pid = fork() // die "fork: $!\n";
+
+		while ($pid == 0)
+		{
+			kill('STOP', @receivers) or POSIX::_exit(0);
+			Time::HiRes::sleep($stopped_s);
+			kill 'CONT', @receivers;
+			Time::HiRes::sleep($running_s);
+		}
+		return sub { kill 'KILL', $pid; waitpid($pid, 0); kill 'CONT', @receivers };
+	};
+}
+
+$kind{'slow standby'} = { begin => stutter(0.7, 0.01), standby => 1 };
+$kind{'flapping standby'} = { begin => stutter(1.5, 1.5), standby => 1 };
 
 # ---- Disk, network, archive ----
 

@@ -26,11 +26,11 @@ use constant BACK_S => 120;					# all members stream again after so long at most
 use constant LATE_S => 0.02;
 
 my $hindrance = ChaosCluster::make_network();	# begins this program anew
-my %rule = (async => [ 0, 0 ], sync => [ 1, 0 ], strict => [ 1, 1 ]);
+my %rule = (auto => [ -1, 0 ], async => [ 0, 0 ], sync => [ 1, 0 ], strict => [ 1, 1 ]);
 my %option = (seed => time % 1000000, 'election-timeout' => 3);
 GetOptions(\%option, 'seed=i', 'mode=s', 'election-timeout=i', 'breach=s', 'application', 'json') or exit 2;
 my $minutes = shift(@ARGV) // 60;
-my @modes = $option{mode} ? ($option{mode}) : $option{application} ? 'sync' : qw(async sync strict);
+my @modes = $option{mode} ? ($option{mode}) : $option{application} ? 'auto' : qw(async auto strict);
 die "--application needs synchronous commits\n" if $option{application} && $modes[0] eq 'async';
 die "usage: see test/soak/chaos\n" if @ARGV || $minutes !~ /^\d+$/ || grep { !$rule{$_} } @modes;
 die "--breach is one of: @{[ChaosFaults::breaches()]}\n"
@@ -69,7 +69,7 @@ sub judge
 sub build
 {
 	my ($mode) = @_;
-	my $cluster = ChaosCluster->new(nodes => 3, sync => $rule{$mode}[0], options => <<~"END");
+	my $cluster = ChaosCluster->new(nodes => 3, options => <<~"END");
 		pg_haops.election_timeout = $option{'election-timeout'}s
 		pg_haops.heartbeat_interval = 100ms
 		pg_haops.fence_wait = 100ms
