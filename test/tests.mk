@@ -132,7 +132,7 @@ build/mutant/sim/sim: $(SIM_SOURCES:test/sim/%.c=build/mutant/sim/%.o) build/mut
 
 sim-programs: build/lib/sim/sim build/mutant/sim/sim
 # Unit tests of the core over the objects with the seeded bugs.
-MUTANT_UNIT = $(addprefix build/mutant/unit/test_,leader refusal lease scenarios failed_promotion set_back golden)
+MUTANT_UNIT = $(addprefix build/mutant/unit/test_,leader refusal lease scenarios failed_promotion set_back auto golden)
 $(MUTANT_UNIT): build/mutant/unit/%: build/asan/unit/consensus/%.o test/sim/unit/alive.c \
 	$(UNIT_SUPPORT_OBJS) build/mutant/libhaops.a
 	@mkdir -p $(@D)

@@ -1,6 +1,7 @@
 /*
  * command.c: see command.h.
  */
+#include <ctype.h>
 #include <errno.h>
 #include <getopt.h>
 #include <stdarg.h>
@@ -15,6 +16,7 @@
 #include "cli/command.h"
 #include "common/clock.h"
 #include "common/pure/quantity.h"
+#include "status/pure/members.h"
 
 #define OPTIONS_MAX 40
 #define HELP_CODE 1000
@@ -130,6 +132,22 @@ ha_command_number(const HaCommand *command, const char *name, const char *text, 
 	}
 	ha_command_misuse(command, "%s: \"%.40s\" is not a number from %ld to %ld", name, text, min, max);
 	return false;
+}
+
+bool
+ha_command_sync_mode(const HaCommand *command, const char *name, const char *text, long *mode)
+{
+	if (strcmp(text, HA_SYNC_AUTO_WORD) == 0)
+	{
+		*mode = HA_SYNC_AUTO;
+		return true;
+	}
+	if (isalpha((unsigned char) text[0]))
+	{
+		ha_command_misuse(command, "%s: \"%.40s\" is not a number, and not " HA_SYNC_AUTO_WORD, name, text);
+		return false;
+	}
+	return ha_command_number(command, name, text, 0, HA_MEMBERS_MAX - 1, mode);
 }
 
 int

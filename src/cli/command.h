@@ -74,6 +74,9 @@ extern const char *ha_command_example;
 extern bool
 ha_command_number(const HaCommand *command, const char *name, const char *text, long min, long max, long *number);
 
+/* This function does the same for a number of synchronous standbys, which is HA_SYNC_AUTO for the word "auto". */
+extern bool ha_command_sync_mode(const HaCommand *command, const char *name, const char *text, long *mode);
+
 /* Rewrites "name = 'value' # comment" in place as "name=value". An unquoted "name=value" stays as typed. */
 extern char *ha_command_setting(char *word);
 
@@ -83,10 +86,7 @@ extern int ha_command_distance(const char *a, const char *b);
 /* ---- Speaking ---- */
 
 /* This option is for commands that can print Chinese. Their JSON is for programs, and stays English. */
-#define HA_LANGUAGE_OPTION(value) \
-	{ \
-		"language", HA_OPTION_TEXT, &(value), "WHICH", "en (default) or zh" \
-	}
+#define HA_LANGUAGE_OPTION(value) {"language", HA_OPTION_TEXT, &(value), "WHICH", "en (default) or zh"}
 
 /* Sets the language from the value of that option, which may be NULL. Returns false after reporting a wrong value. */
 extern bool ha_command_set_language(const HaCommand *command, const char *name, bool json, HaExit *code);

@@ -27,7 +27,7 @@
 	  "config set work_mem=16MB", .group = "Configure") \
 	X("channel", channel, "add, list, test and remove channels for alerts", "channel add ops language=zh") \
 	X("page", page, "turn the web page on, and set its logins", "page admin") \
-	X("sync", sync, "set the number of synchronous standbys", "sync 1") \
+	X("sync", sync, "set the number of synchronous standbys", "sync auto") \
 	X("priority", priority, "set a member's election priority", "priority n2 200") \
 	X("tag", tag, "tag a member as never-synchronous or clone-from", "tag n3 clone-from") \
 	X("vote", vote, "grant or revoke a member's vote", "vote n3 off") \

@@ -2,39 +2,12 @@
  * links.c: what doctor says about the network: what synchronous commits cost, and which election timeout fits.
  */
 #include "doctor/findings.h"
-#include "common/clock.h"
 #include "common/path.h"
 #include "status/pure/members.h"
 #include "status/pure/short_cuts.h"
 
-#define SAMPLES 5
-
 /* Half of a tenth of the election timeout is left for the answers to a pre-vote (consensus/pure/candidate.c). */
 #define ROUND_TRIPS_A_TIMEOUT 20
-
-/* The result is the shortest of a few questions on one connection, or 0 without an answer. */
-static HaUs
-measure_round_trip_us(HaReach *reach, const HaMember *member)
-{
-	static HaStatus status;
-	HaPlace place = ha_operator_place(member);
-	HaOperator *op = ha_operator_open(&reach->contact.key, &place, HA_CONTACT_ONE_US, HA_FAULT_IGNORED);
-	HaUs shortest_us = 0;
-
-	for (int i = 0; op != NULL && i < SAMPLES; i++)
-	{
-		HaUs before_us = ha_clock_boot_us();
-		bool answered = ha_operator_status(op, &status, HA_CONTACT_ONE_US, HA_FAULT_IGNORED);
-		HaUs taken_us = ha_clock_boot_us() - before_us + 1;
-
-		if (!answered)
-			break;
-		shortest_us = shortest_us == 0 || taken_us < shortest_us ? taken_us : shortest_us;
-	}
-	if (op != NULL)
-		ha_operator_close(op);
-	return shortest_us;
-}
 
 /* The links that commits would wait for are those of the leader, so a standby measures only its link to the leader. */
 static void
@@ -45,7 +18,7 @@ check_round_trips(HaReach *reach, const HaStatus *leader, HaSet answered, HaFind
 	for (HaSet rest = others & answered & ~ha_set_of(reach->hard.id); rest != 0; rest &= rest - 1)
 	{
 		const HaMember *member = ha_config_member(&leader->config, ha_set_first(rest));
-		HaUs round_trip_us = measure_round_trip_us(reach, member);
+		HaUs round_trip_us = ha_contact_round_trip_us(&reach->contact, member);
 		HaPath ms = ha_path("%.1f", (double) round_trip_us / HA_US_PER_MS);
 		unsigned fitting_s = (unsigned) (ROUND_TRIPS_A_TIMEOUT * round_trip_us / HA_SECOND_US + 1);
 

@@ -29,6 +29,7 @@ ha_bound_slot_encode(const HaBoundSlot *slot, uint8_t bytes[HA_BOUND_SLOT_SIZE])
 	ha_put_uuid(&writer, &slot->incarnation);
 	ha_put_loss_bound(&writer, &slot->bound);
 	ha_put_bool(&writer, slot->left_early);
+	ha_put_term(&writer, slot->synchronous_term);
 	ha_put_u32(&crc, ha_checksum_crc32c(bytes, OFFSET_CRC));
 }
 
@@ -45,6 +46,7 @@ ha_bound_slot_decode(const uint8_t bytes[HA_BOUND_SLOT_SIZE], HaBoundSlot *slot)
 	slot->incarnation = ha_get_uuid(&reader);
 	ha_get_loss_bound(&reader, &slot->bound);
 	slot->left_early = ha_get_bool(&reader);
+	slot->synchronous_term = ha_get_term(&reader);
 	return !reader.bad;
 }
 
@@ -85,6 +87,17 @@ ha_bound_file_open(HaBoundFile *file, const char *directory, const HaUuid *incar
 		close(parent);
 }
 
+HaTerm
+ha_bound_file_synchronous_term(const char *directory, const HaUuid *incarnation)
+{
+	HaBoundFile file;
+
+	ha_bound_file_open(&file, directory, incarnation);
+	if (file.fd >= 0)
+		close(file.fd);
+	return file.slot.synchronous_term;
+}
+
 /* The next write goes to the same slot again: the other one holds the last good bound. */
 static void
 write_failed(HaBoundFile *file, int error)
@@ -111,18 +124,21 @@ write_ended(HaBoundFile *file)
 }
 
 void
-ha_bound_file_update(HaBoundFile *file, const HaLossBound *bound, bool left_early)
+ha_bound_file_update(HaBoundFile *file, const HaNode *node)
 {
+	const HaLossBound *bound = &node->bound;
 	const HaLossBound *stored = &file->slot.bound;
 
 	if (file->fd < 0 || !write_ended(file))
 		return;
 	if (file->error == 0 && ha_position_compare(bound->required, stored->required) == 0 &&
-		bound->term == stored->term && left_early == file->slot.left_early)
+		bound->term == stored->term && node->left_early == file->slot.left_early &&
+		node->synchronous_term == file->slot.synchronous_term)
 		return;
 	file->slot.sequence++;
 	file->slot.bound = *bound;
-	file->slot.left_early = left_early;
+	file->slot.left_early = node->left_early;
+	file->slot.synchronous_term = node->synchronous_term;
 	ha_bound_slot_encode(&file->slot, file->bytes);
 	file->request = (struct aiocb){
 		.aio_fildes = file->fd,
@@ -147,11 +163,11 @@ await_write(HaBoundFile *file)
 }
 
 void
-ha_bound_file_flush(HaBoundFile *file, const HaLossBound *bound, bool left_early)
+ha_bound_file_flush(HaBoundFile *file, const HaNode *node)
 {
 	if (!await_write(file))
 		return;
-	ha_bound_file_update(file, bound, left_early);
+	ha_bound_file_update(file, node);
 	(void) await_write(file);
 }
 

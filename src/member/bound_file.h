@@ -6,7 +6,7 @@
  *
  * The file has two slots of HA_BOUND_SLOT_SIZE bytes, written in turn; the valid one with the higher sequence number
  * counts. A slot is, little-endian: magic 8, format u32, sequence u64, incarnation 16, bound 40, left early u8 (R56),
- * zeros, CRC32C u32. A file of release 1.1 has zero for that flag.
+ * synchronous term u64, zeros, CRC32C u32. Earlier releases have written zeros for the fields that they lack.
  * Without a valid slot the member has no bound until it hears a leader.
  */
 #ifndef HA_MEMBER_BOUND_FILE_H
@@ -14,7 +14,7 @@
 
 #include <aio.h>
 
-#include "consensus/pure/message.h"
+#include "consensus/pure/node.h"
 
 #define HA_BOUND_FILE "loss_bound"
 #define HA_BOUND_SLOT_SIZE 4096
@@ -25,6 +25,7 @@ typedef struct HaBoundSlot
 	HaUuid incarnation;
 	HaLossBound bound;
 	bool left_early;
+	HaTerm synchronous_term;
 } HaBoundSlot;
 
 /* Must not be moved or freed between open and close. */
@@ -44,11 +45,14 @@ extern bool ha_bound_slot_decode(const uint8_t bytes[HA_BOUND_SLOT_SIZE], HaBoun
 /* Opens or creates the file; file->slot.bound is then what this incarnation stored last. May wait for the disk. */
 extern void ha_bound_file_open(HaBoundFile *file, const char *directory, const HaUuid *incarnation);
 
+/* This function returns the HaNode.synchronous_term that a stopped member has stored, or 0. */
+extern HaTerm ha_bound_file_synchronous_term(const char *directory, const HaUuid *incarnation);
+
 /* Starts a write if more than `acknowledged` has changed and no write is running. Never waits; call it regularly. */
-extern void ha_bound_file_update(HaBoundFile *file, const HaLossBound *bound, bool left_early);
+extern void ha_bound_file_update(HaBoundFile *file, const HaNode *node);
 
 /* The same for a member that ends: it waits, for some seconds at most, until this state is on the disk. */
-extern void ha_bound_file_flush(HaBoundFile *file, const HaLossBound *bound, bool left_early);
+extern void ha_bound_file_flush(HaBoundFile *file, const HaNode *node);
 
 /* False when a write is still running after some seconds: the struct must then stay allocated. */
 extern bool ha_bound_file_close(HaBoundFile *file);

@@ -12,6 +12,7 @@
 #include "status/pure/event_decode.h"
 #include "status/pure/diagnosis.h"
 
+#define ROUND_TRIP_SAMPLES 5
 #define AGAIN_US (100 * HA_US_PER_MS)
 
 static bool
@@ -358,6 +359,29 @@ ha_contact_request(HaContact *contact, HaTerm term, const HaRequest *request, Ha
 															  NULL,
 							"the leader refused the request: %s", ha_answer_text(reply->answer));
 	}
+}
+
+HaUs
+ha_contact_round_trip_us(const HaContact *contact, const HaMember *member)
+{
+	static HaStatus status;
+	HaPlace place = ha_operator_place(member);
+	HaOperator *op = ha_operator_open(&contact->key, &place, HA_CONTACT_ONE_US, HA_FAULT_IGNORED);
+	HaUs shortest_us = 0;
+
+	for (int i = 0; op != NULL && i < ROUND_TRIP_SAMPLES; i++)
+	{
+		HaUs before_us = ha_clock_boot_us();
+		bool answered = ha_operator_status(op, &status, HA_CONTACT_ONE_US, HA_FAULT_IGNORED);
+		HaUs taken_us = ha_clock_boot_us() - before_us + 1;
+
+		if (!answered)
+			break;
+		shortest_us = shortest_us == 0 || taken_us < shortest_us ? taken_us : shortest_us;
+	}
+	if (op != NULL)
+		ha_operator_close(op);
+	return shortest_us;
 }
 
 void

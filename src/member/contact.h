@@ -62,6 +62,9 @@ ha_contact_member(HaContact *contact, const HaMember *member, HaStatus *status, 
 extern bool ha_contact_request(HaContact *contact, HaTerm term, const HaRequest *request, HaReply *reply, HaUs limit_us,
 							   HaFault *fault);
 
+/* The result is the shortest of a few questions on one connection, or 0 without an answer. */
+extern HaUs ha_contact_round_trip_us(const HaContact *contact, const HaMember *member);
+
 extern void ha_contact_end(HaContact *contact);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include <sys/socket.h>
 
-#define FORMAT 1 /* after a package upgrade the program is newer than the running server */
+#define FORMAT 2 /* after a package upgrade the program is newer than the running server */
 
 static void
 put_message(HaWriter *writer, const HaMessage *message)

@@ -30,3 +30,15 @@ ha_confirm_loss(const char *cluster, const char *accepted, HaFault *fault)
 	return ha_fault(fault, "enter the value of cluster_name or, if that is empty, this member's name",
 					"the confirmation does not match the name of this cluster: nothing was changed");
 }
+
+bool
+ha_confirm_offer(const char *question)
+{
+	char typed[16] = "";
+
+	if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
+		return false;
+	printf("%s [y/N] ", question);
+	fflush(stdout);
+	return fgets(typed, sizeof(typed), stdin) != NULL && (typed[0] == 'y' || typed[0] == 'Y');
+}

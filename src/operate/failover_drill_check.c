@@ -13,6 +13,16 @@
 #define MAY_CONNECT_SQL \
 	"SELECT has_database_privilege('" HA_LOGIN_BACKUP "', current_setting('pg_haops.database'), 'CONNECT')"
 
+[[nodiscard]] static bool
+refuse_loss(const HaStatus *leader, HaFault *fault)
+{
+	const char *hint = "run pg_haops sync auto first, or use --accept-loss";
+
+	if (ha_status_is_relaxed(leader))
+		hint = "set synchronous_commit to on, or use --accept-loss";
+	return ha_fault(fault, hint, "commits are asynchronous: this fault can lose your applications' latest commits");
+}
+
 bool
 ha_failover_drill_check_ready(HaFailoverDrillRun *run, HaStatus *leader, HaFault *fault)
 {
@@ -43,8 +53,7 @@ ha_failover_drill_check_ready(HaFailoverDrillRun *run, HaStatus *leader, HaFault
 		return ha_fault(fault, "run pg_haops switchover first",
 						"the leader has priority 0, so it could not become the leader again after the drill");
 	if (run->kind != HA_REQUEST_TRANSFER && !verdict.lossless && !run->wanted->accepts_loss)
-		return ha_fault(fault, "run pg_haops sync 1 first, or use --accept-loss",
-						"commits are asynchronous: this fault can lose your applications' latest commits");
+		return refuse_loss(leader, fault);
 	return true;
 }
 

@@ -374,6 +374,11 @@ ha_operator_request(HaOperator *op, const HaRequest *request, HaReply *reply, Ha
 	HaReader body;
 	size_t length;
 
+	if (request->is_auto && ha_is_protocol_3(op->session.version))
+	{
+		*reply = (HaReply){.answer = HA_ANSWER_TOO_OLD};
+		return true;
+	}
 	numbered.number = ++op->number;
 	ha_operator_account(numbered.asker);
 	ha_put_request(&writer, &numbered);

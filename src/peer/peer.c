@@ -130,6 +130,7 @@ ha_peers_set_members(HaPeers *peers, const HaConfig *config)
 	if (ha_version_compare(peers->members_version, config->version) == 0)
 		return;
 	peers->members_version = config->version;
+	peers->needs_protocol_4 = ha_config_needs_auto(config);
 	if (peers->listens_as_member && self != NULL)
 		ha_peer_move_listener(peers, self->peer_host);
 	for (HaId id = 1; id <= HA_ID_MAX; id++)

@@ -120,6 +120,9 @@ extern HaSet ha_peers_incompatible(const HaPeers *peers);
  * off. */
 extern HaSet ha_peers_only_by_second_key(const HaPeers *peers);
 
+/* This is true if a member that is connected, or the program at the other end of `link`, has the last release. */
+extern bool ha_peers_have_last_release(const HaPeers *peers, HaLink link);
+
 /* True when the other end of the connection is on this machine: both ends have the same address. */
 extern bool ha_peers_is_local(const HaPeers *peers, HaLink link);
 

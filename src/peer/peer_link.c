@@ -512,10 +512,12 @@ settle(HaPeers *peers, HaLinkData *link)
 {
 	if (!ha_link_grow(link))
 		ha_peer_lost(peers, link, ENOMEM);
-	else if (link->member != 0 && ha_is_protocol_3(link->session.version))
-		ask_release(peers, link);
-	else
+	else if (link->member == 0 || !ha_is_protocol_3(link->session.version))
 		make_ready(peers, link);
+	else if (peers->needs_protocol_4)
+		ha_peer_cut(peers, link, HA_FRAME_REFUSED_VERSION);
+	else
+		ask_release(peers, link);
 }
 
 static HaFrameError

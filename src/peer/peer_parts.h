@@ -83,6 +83,7 @@ struct HaPeers
 	HaLink link_last; /* number of the newest */
 	HaPeerTarget target[HA_ID_MAX + 1];
 	HaVersion members_version;
+	bool needs_protocol_4; /* No older protocol can carry the configuration. */
 	HaPeerLimit limit[HA_TOPIC_COUNT];
 
 	HaLinkData *writing; /* of the frame that is being made, NULL = none */

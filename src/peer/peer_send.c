@@ -156,6 +156,20 @@ ha_peers_stopped(const HaPeers *peers)
 	return stopped & ~connected(peers, false);
 }
 
+bool
+ha_peers_have_last_release(const HaPeers *peers, HaLink link)
+{
+	for (uint32_t i = 0; i < peers->link_count; i++)
+	{
+		const HaLinkData *other = peers->link[i];
+
+		if (other->state == HA_LINK_READY && (other->member != 0 || other->id == link) &&
+			ha_is_protocol_3(other->session.version))
+			return true;
+	}
+	return false;
+}
+
 HaSet
 ha_peers_incompatible(const HaPeers *peers)
 {

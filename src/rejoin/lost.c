@@ -17,8 +17,9 @@
 
 #define FOLDER "lost"
 #define WHOLE_MAX 2
-#define NO_COMMITS ".no_commits" /* marks a folder that nobody will miss */
-#define INTERNAL_XIDS_MAX 64	 /* internal transactions that commit at the same time */
+#define NO_COMMITS ".no_commits"		 /* marks a folder that nobody will miss */
+#define MARKED_XIDS_MAX 4096			 /* So many marked transactions can commit at the same time. */
+#define MARK_DISTANCE_BYTES (256 * 1024) /* Others write at most about so much between a mark and its commit. */
 #define KEEP_BYTES_MAX ((uint64_t) 2 * 1024 * 1024 * 1024)
 #define SPARE_BYTES ((uint64_t) 256 * 1024 * 1024) /* that stay free on the disk */
 
@@ -185,22 +186,27 @@ ha_lost_redo(const HaLost *lost, const char *data, HaTli tli)
 
 /* ---- Counting ---- */
 
+/* After a synchronous rule, only commits that are marked as relaxed count. Otherwise all but internal ones do. */
 typedef struct CommitCount
 {
-	HaLsn fork;
+	const HaLost *lost;
 	HaLsn end; /* of the last record after the fork */
 	long commits;
-	uint32_t internal_xid[INTERNAL_XIDS_MAX]; /* a ring */
-	unsigned internal_count;
+	uint32_t marked_xid[MARKED_XIDS_MAX]; /* These have such a mark, and have not ended yet. */
+	unsigned marked_count;
 	HaChanges *changes; /* This is NULL if the commits are only counted. */
 } CommitCount;
 
 static bool
-is_internal(const CommitCount *count, uint32_t xid)
+take_mark(CommitCount *count, uint32_t xid)
 {
-	for (unsigned i = 0; i < count->internal_count && i < INTERNAL_XIDS_MAX; i++)
-		if (count->internal_xid[i] == xid)
-			return true;
+	for (unsigned i = 0; i < count->marked_count; i++)
+	{
+		if (count->marked_xid[i] != xid)
+			continue;
+		count->marked_xid[i] = count->marked_xid[--count->marked_count];
+		return true;
+	}
 	return false;
 }
 
@@ -208,13 +214,18 @@ static bool
 count_record(void *self, const HaWalRecord *record)
 {
 	CommitCount *count = self;
+	bool was_synchronous = count->lost->was_synchronous;
+	bool is_mark = record->kind == (was_synchronous ? HA_WAL_RELAXED : HA_WAL_INTERNAL);
+	bool is_marked = false;
 
-	if (record->kind == HA_WAL_INTERNAL)
-		count->internal_xid[count->internal_count++ % INTERNAL_XIDS_MAX] = record->xid;
-	if (record->end <= count->fork)
+	if (is_mark && count->marked_count < MARKED_XIDS_MAX)
+		count->marked_xid[count->marked_count++] = record->xid;
+	if (record->kind == HA_WAL_COMMIT || record->kind == HA_WAL_ABORT)
+		is_marked = take_mark(count, record->xid);
+	if (record->end <= count->lost->fork)
 		return true;
 	count->end = record->end;
-	if (record->kind == HA_WAL_COMMIT && !is_internal(count, record->xid))
+	if (record->kind == HA_WAL_COMMIT && is_marked == was_synchronous)
 	{
 		count->commits++;
 		if (count->changes != NULL)
@@ -274,20 +285,32 @@ ha_lost_read(const HaLost *lost, const char *data, HaLsn from, HaWalVisit visit,
 	free(reader.spare);
 }
 
+/* The mark of a commit just after the fork may lie in the segment before. */
+static void
+count_commits(CommitCount *count, const char *data)
+{
+	const HaLost *lost = count->lost;
+	HaLsn from = lost->fork - lost->fork % lost->segment_bytes;
+
+	if (lost->fork - from < MARK_DISTANCE_BYTES && ha_lost_oldest(lost, data) < from)
+		from -= lost->segment_bytes;
+	ha_lost_read(lost, data, from, count_record, count);
+}
+
 void
 ha_lost_add_commits(const HaLost *lost, const char *data, HaChanges *changes)
 {
-	CommitCount count = {.fork = lost->fork, .changes = changes};
+	CommitCount count = {.lost = lost, .changes = changes};
 
-	ha_lost_read(lost, data, lost->fork - lost->fork % lost->segment_bytes, count_record, &count);
+	count_commits(&count, data);
 }
 
 void
 ha_lost_count(HaLost *lost, const char *data)
 {
-	CommitCount count = {.fork = lost->fork, .end = lost->fork};
+	CommitCount count = {.lost = lost, .end = lost->fork};
 
-	ha_lost_read(lost, data, lost->fork - lost->fork % lost->segment_bytes, count_record, &count);
+	count_commits(&count, data);
 	lost->commits = count.end >= lost->end ? count.commits : -1;
 	if (count.end > lost->end)
 		lost->end = count.end;

@@ -29,6 +29,7 @@ typedef struct HaLost
 	HaLsn end;					  /* and ends about here */
 	char name[HA_LOST_NAME_SIZE]; /* of the folder; empty: nothing could be kept */
 	long commits;				  /* that are lost; -1 = could not be counted */
+	bool was_synchronous;		  /* No client has seen a discarded commit succeed, unless that was relaxed (R62). */
 	bool needed;				  /* a copy that does not fit is a failure */
 } HaLost;
 
@@ -47,7 +48,7 @@ extern HaLsn ha_lost_redo(const HaLost *lost, const char *data, HaTli tli);
 extern bool ha_lost_complete(const HaLost *lost, const char *directory, HaFault *fault);
 
 /*
- * Counts the commits after the fork, except those of pg_haops and autovacuum, and raises `end` to the end of the WAL.
+ * Counts the commits after the fork that a client may have seen succeed, and raises `end` to the end of the WAL.
  * The number is unknown when the WAL can't be read as far as `end`.
  */
 extern void ha_lost_count(HaLost *lost, const char *data);

@@ -9,6 +9,7 @@
 #include "common/files.h"
 #include "common/pure/text.h"
 #include "common/signals.h"
+#include "member/bound_file.h"
 #include "member/watermark.h"
 #include "rejoin/aside.h"
 #include "rejoin/clone/clone_source.h"
@@ -74,6 +75,18 @@ ha_rejoin_mark(HaRejoin *r, HaMarkerMethod method, HaMarkerPhase phase)
 
 /* ---- Discarded WAL ---- */
 
+/* Guarantee A covers this member's WAL if its last rule was synchronous, and no operator has forced a leader since. */
+static bool
+was_synchronous(const HaRejoin *r)
+{
+	const HaHard *hard = &r->store.hard;
+	const HaHistoryEntry *last = ha_history_last(&hard->history);
+	HaTerm term = ha_bound_file_synchronous_term(r->local->state, &hard->incarnation);
+
+	return term != 0 && last != NULL && last->term == term && r->leader.config.forced_term <= term &&
+		!r->order->changes_major;
+}
+
 HaLost
 ha_rejoin_count_lost(const HaRejoin *r, HaTli tli, HaLsn fork)
 {
@@ -87,6 +100,7 @@ ha_rejoin_count_lost(const HaRejoin *r, HaTli tli, HaLsn fork)
 		.checkpoint = fork,
 		.fork = fork,
 		.end = r->control.checkpoint > r->control.min_recovery ? r->control.checkpoint : r->control.min_recovery,
+		.was_synchronous = was_synchronous(r),
 	};
 
 	if (watermark.tli == tli && watermark.lsn > lost.end)

@@ -65,7 +65,7 @@ ha_create_read_patroni(HaCreate *plan, HaFault *fault)
 	plan->given->name = or_default(plan->given->name, &plan->takeover->name);
 	plan->given->address = or_default(plan->given->address, &plan->takeover->address);
 	plan->given->peer = or_default(plan->given->peer, &plan->takeover->peer);
-	if (plan->given->sync < 0 && plan->takeover->patroni.sync > 0)
+	if (plan->given->sync == HA_ORIGIN_SYNC_UNKNOWN && plan->takeover->patroni.sync > 0)
 		plan->given->sync = plan->takeover->patroni.sync < HA_MEMBERS_MAX ? plan->takeover->patroni.sync :
 																			HA_MEMBERS_MAX - 1;
 	if (plan->takeover->primary != NULL && plan->takeover->primary->web_tags[0] != '\0' &&
@@ -335,9 +335,9 @@ check_settings(HaCreate *plan, HaFault *fault)
 	for (int i = 0; i < HA_SETTINGS_CHECKS; i++)
 		note(ha_settings_check_one(local, true, i, &found), &found, fault);
 	note(plan->given->no_tls || ha_settings_check_tls(local, &found), &found, fault);
-	note(plan->given->sync >= 0 ||
+	note(plan->given->sync != HA_ORIGIN_SYNC_UNKNOWN ||
 			 check_unset(local, "synchronous_standby_names",
-						 "specify --sync K to make commits wait for K standbys, or --sync 0 for asynchronous mode",
+						 "specify --sync K to wait for K standbys, --sync auto, or --sync 0 for asynchronous mode",
 						 ", but pg_haops will manage this setting", &found),
 		 &found, fault);
 	note(check_unset(local, "archive_cleanup_command", "remove archive_cleanup_command from the configuration",
@@ -388,6 +388,9 @@ make_hard(HaCreate *plan, HaHard *hard, HaFault *fault)
 	config->member_count = 1;
 	config->member[0] = plan->member;
 	config->voters = ha_set_of(plan->member.id);
+	if (plan->given->sync == HA_ORIGIN_SYNC_UNKNOWN)
+		plan->given->sync = HA_SYNC_AUTO;
+	config->is_auto = plan->given->sync == HA_SYNC_AUTO;
 	config->rule.sync = plan->given->sync > 0;
 	config->rule.sync_set = plan->given->sync > 0 ? ha_set_of(plan->member.id) : 0;
 	config->k_wanted = plan->given->sync > 0 ? (uint32_t) plan->given->sync : 0;
@@ -505,7 +508,7 @@ convert(HaCreate *plan, HaFault *fault)
 	bool ok;
 
 	plan->given->origin = ha_origin_read(local->data, plan->given->name);
-	if (plan->given->sync < 0 && plan->given->origin.sync < HA_MEMBERS_MAX)
+	if (plan->given->sync == HA_ORIGIN_SYNC_UNKNOWN && plan->given->origin.sync < HA_MEMBERS_MAX)
 		plan->given->sync = plan->given->origin.sync;
 	plan->member.flags |= plan->given->origin.former.flags & HA_MEMBER_TAGS;
 	if (plan->given->origin.former.priority > 0)

@@ -27,7 +27,7 @@ typedef struct HaCreateGiven
 	const char *web;
 	const char *network;
 	const char *log;
-	long sync;
+	long sync; /* This is as in HaOrigin, until ha_create_make() has chosen the mode. */
 	bool initdb;
 	bool no_tls;
 	bool lose_unlogged;

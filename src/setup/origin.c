@@ -9,6 +9,7 @@
 #include "common/files.h"
 #include "settings/saved.h"
 #include "status/pure/protection.h"
+#include "status/pure/members.h"
 
 #define ORIGIN_FILE "pg_haops.restored"
 #define RECOVERED "recovered"
@@ -67,10 +68,12 @@ ha_origin_read(const char *data, const char *name)
 	HaPath id;
 
 	free(text);
-	origin.sync = -1;
+	origin.sync = HA_ORIGIN_SYNC_UNKNOWN;
 	if (!origin.is_restored || !ha_saved_read(&saved, NULL, data))
 		return origin;
-	origin.sync = strtol(ha_saved_fact(&saved, "sync").text, NULL, 10);
+	origin.sync = HA_SYNC_AUTO;
+	if (strcmp(ha_saved_fact(&saved, "sync").text, HA_SYNC_AUTO_WORD) != 0)
+		origin.sync = strtol(ha_saved_fact(&saved, "sync").text, NULL, 10);
 	id = origin.is_recovered ? ha_saved_fact(&saved, "id") : (HaPath){""};
 	for (size_t i = 0; i < HA_SAVED_LINEAGE_BYTES && strlen(id.text) == 2 * sizeof(HaUuid); i++)
 		origin.lineage[origin.lineage_bytes++] = (uint8_t) strtoul(ha_path("%.2s", id.text + 2 * i).text, NULL, 16);

@@ -8,9 +8,11 @@
 #include <string.h>
 
 #include "common/process.h"
+#include "operate/confirm.h"
 #include "operate/restart.h"
 #include "pgtools/login.h"
 #include "pgtools/member_query.h"
+#include "setup/price.h"
 #include "upgrade/extensions.h"
 #include "upgrade/removed_names.h"
 #include "upgrade/software_parts.h"
@@ -230,6 +232,47 @@ preview_databases(HaReach *reach, HaStatus *leader, HaFault *fault)
 	return true;
 }
 
+/* ---- The default of a new cluster ---- */
+
+static bool
+witnesses_are_upgraded(const Survey *survey)
+{
+	const HaConfig *config = &survey->leader.config;
+
+	for (const HaMember *member = config->member; member < config->member + config->member_count; member++)
+	{
+		bool is_witness = (member->flags & (HA_MEMBER_DATA | HA_MEMBER_ARBITER)) == 0;
+
+		if (is_witness && strcmp(survey->versions.of[member->id], HA_VERSION) != 0)
+			return false;
+	}
+	return true;
+}
+
+/* A stored mode stays, unless the user agrees. */
+[[nodiscard]] static bool
+offer_auto(const HaUpgrade *upgrade, const Survey *survey, HaFault *fault)
+{
+	const HaConfig *config = &survey->leader.config;
+	const HaRequest request = {.kind = HA_REQUEST_SET_SYNC, .is_auto = true};
+	HaReply reply;
+
+	if (config->is_auto || config->k_wanted > 0 || ha_config_auto_k(config) == 0)
+		return true;
+	puts("commits are asynchronous, so a failover can lose the last ones; with sync auto it loses none, and each "
+		 "commit waits for a round trip to a standby, which pg_haops doctor shows");
+	puts(HA_PRICE_EXCEPTION);
+	if (upgrade->dry_run || !witnesses_are_upgraded(survey) || !ha_confirm_offer("Switch to sync auto now?"))
+	{
+		puts("to switch, run pg_haops sync auto when all members have this version");
+		return true;
+	}
+	if (!ha_contact_request(&upgrade->reach->contact, 0, &request, &reply, upgrade->reach->limit_us, fault))
+		return ha_fault_prefix(fault, "the upgrade is complete, but the mode was not changed: ");
+	puts("the mode is now auto; pg_haops sync 0 changes it back");
+	return true;
+}
+
 bool
 ha_upgrade_cluster(const HaUpgrade *upgrade, HaFault *fault)
 {
@@ -252,5 +295,5 @@ ha_upgrade_cluster(const HaUpgrade *upgrade, HaFault *fault)
 		puts("all nodes and databases have pg_haops " HA_VERSION);
 	}
 	show_other_services(upgrade->reach, &survey);
-	return true;
+	return offer_auto(upgrade, &survey, fault);
 }

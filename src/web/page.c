@@ -197,6 +197,7 @@ of_cluster(const HaPage *page, const char *cluster, int64_t wall_us)
 					rule->sync ? (int) rule->k : 0, "version", HA_VERSION, "verdict",
 					of_verdict(page, &verdict, diagnosis), "next", forecast(page, &verdict), "members", members,
 					"changes", ha_page_changes(page));
+	json_object_set_new(json_object_get(now, "cluster"), "relaxed", json_boolean(ha_status_is_relaxed(status)));
 	json_object_set_new(now, "problems", of_problems(diagnosis));
 	json_object_set_new(now, "names_zh", ha_page_former_names(page));
 	return now;

@@ -22,6 +22,7 @@ typedef struct SimTerm
 	uint32_t life;
 	bool forced;
 	bool opened;
+	bool has_stopped;			 /* Its leader has resigned in a clean stop. */
 	HaLsn claimed;				 /* position that was claimed in the election */
 	HaTli tli;					 /* under which it opened */
 	int promoted;				 /* record with which the promotion began, -1 = none yet */

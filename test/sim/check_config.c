@@ -49,7 +49,8 @@ same_value(const HaConfig *a, const HaConfig *b)
 	return a->leader == b->leader && a->voters == b->voters && a->voters_previous == b->voters_previous &&
 		a->member_count == b->member_count && a->rule.sync == b->rule.sync && a->rule.k == b->rule.k &&
 		a->rule.sync_set == b->rule.sync_set && a->k_wanted == b->k_wanted && a->k_min == b->k_min &&
-		a->paused == b->paused && ha_config_no_vote(a) == ha_config_no_vote(b) && a->tli_max == b->tli_max &&
+		a->is_auto == b->is_auto && a->rule.is_lenient == b->rule.is_lenient && a->paused == b->paused &&
+		ha_config_no_vote(a) == ha_config_no_vote(b) && a->tli_max == b->tli_max &&
 		a->checkpoint_term == b->checkpoint_term && a->history.count == b->history.count &&
 		memcmp(a->history.entry, b->history.entry, sizeof(HaHistoryEntry) * a->history.count) == 0;
 }
@@ -116,6 +117,22 @@ votes_as_chosen(SimWorld *w, const SimHost *h, const HaConfig *config, const HaC
 		sim_fail(w, h, "votes_as_chosen", "a change of leader has ended manual failover (R48)");
 }
 
+/* R62: a rule that waits for fewer standbys than it has would leave no data quorum after a tolerated failure. */
+static void
+auto_tolerates_failures(SimWorld *w, const SimHost *h, const HaConfig *config, const HaConfig *parent)
+{
+	int standbys = ha_set_count(config->rule.sync_set) - 1;
+	int tolerated = (ha_set_count(config->voters & ha_config_wanted_voters(config)) - 1) / 2;
+	bool is_new = config->rule.k != parent->rule.k || config->rule.sync_set != parent->rule.sync_set;
+
+	if (!config->is_auto || config->k_min > 0 || !is_new || config->forced_term == config->version.term)
+		return;
+	if ((int) config->rule.k < standbys && ((int) config->rule.k < tolerated || config->rule.k == 0))
+		sim_fail(w, h, "auto_tolerates_failures", "commits wait for %u of %d standbys (R62)", config->rule.k, standbys);
+	if ((config->rule.sync_set & ~ha_config_wanted_voters(config)) != 0)
+		sim_fail(w, h, "auto_tolerates_failures", "commits wait for a standby without a vote (R62)");
+}
+
 void
 sim_check_written(SimWorld *w, const SimHost *h)
 {
@@ -159,6 +176,7 @@ sim_check_written(SimWorld *w, const SimHost *h)
 	for (HaTerm t = 0; !config->rule.sync && t <= c->term_max; t++)
 		c->term[t].acked = -1;
 	votes_as_chosen(w, h, config, &parent->value);
+	auto_tolerates_failures(w, h, config, &parent->value);
 	if (config->forced_term != config->version.term || config->version.number != 1)
 	{
 		one_change_at_a_time(w, h, config, &parent->value);

@@ -1,6 +1,7 @@
 /*
  * check_data.c: what must hold of leases, acknowledgements and WAL; see check.h.
  */
+#include "consensus/pure/loss_bound.h"
 #include "test/sim/world.h"
 
 /* ---- Leases ---- */
@@ -225,7 +226,7 @@ would_grant(SimWorld *w, const SimHost *x, bool now, HaSet *incomplete)
 
 /* Would this set elect x, by x's configuration (R15)? */
 static bool
-would_elect(const HaConfig *config, HaSet whole, HaSet incomplete)
+would_elect(const HaConfig *config, HaSet whole, HaSet incomplete, bool has_word)
 {
 	HaSet set = whole | incomplete;
 	HaSet data = whole & ha_config_data_voters(config);
@@ -235,7 +236,7 @@ would_elect(const HaConfig *config, HaSet whole, HaSet incomplete)
 		return false;
 	if (config->voters_previous != 0 && !sim_check_quorum(ha_config_arbiter(config), set, config->voters_previous))
 		return false;
-	return !config->rule.sync || ha_set_has(data, config->leader) ||
+	return !config->rule.sync || has_word || ha_set_has(data, config->leader) ||
 		ha_set_count(data & others) + (int) config->rule.k > ha_set_count(others);
 }
 
@@ -246,11 +247,14 @@ sim_check_electable(SimWorld *w, const SimHost *x, bool now)
 	HaSet incomplete = 0;
 	HaSet whole = would_grant(w, x, now, &incomplete);
 
+	/* A restart forgets the last leader's word (R64), so it is a danger, but no way out. */
+	bool has_word = !now && x->running && ha_loss_has_leaders_word(&x->node);
+
 	if (sim_is_of_other_generation(w, x) && config->leader != x->id)
 		return false;
 	return !x->witness && !x->out && !x->pg.half_done && x->pg.consistent_at < 0 && !w->wal.record[x->pg.tip].rogue &&
 		(config->paused ? config->leader == x->id : ha_set_has(ha_config_data_voters(config), x->id)) &&
-		would_elect(config, whole, incomplete) && !(now && sim_check_loss_in_doubt(w, x, whole | incomplete));
+		would_elect(config, whole, incomplete, has_word) && !(now && sim_check_loss_in_doubt(w, x, whole | incomplete));
 }
 
 /* What 2.1 and 2.2 are for: from this moment on no election that the members could hold loses the entry. */

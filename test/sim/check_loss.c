@@ -18,7 +18,7 @@ acknowledged_before(const SimWorld *w, const SimHost *h, SimUs when)
 static bool
 bounded(const SimHost *h)
 {
-	return h->times.loss_bounded && !h->node.hard.config.rule.sync;
+	return h->times.loss_bounded && !ha_sync_binds_all(&h->node.hard.config.rule);
 }
 
 /* A leader whose clock stood still, or whose worker acts on old facts, cannot know the age of its commits. */
@@ -77,13 +77,15 @@ sim_check_loss_step(SimWorld *w, const SimHost *h, const HaEvent *event, const H
 	{
 		const HaMessage *m = &send->message;
 
+		if (m->type == HA_MESSAGE_RESIGN && m->stopping)
+			sim_check_term(w, h, m->term)->has_stopped = true;
 		if (m->type == HA_MESSAGE_HEARTBEAT)
 			round_sent(w, h, m);
 		else if (m->type == HA_MESSAGE_HEARTBEAT_R)
 			round_heard(&w->check.loss, h, m);
 		else if (m->type == HA_MESSAGE_VOTE_R && m->refusal == HA_REFUSAL_NONE &&
 				 !ha_set_has(send->to, h->node.hard.config.leader))
-			sim_check_loss_voted(w, h, sim_host_at(w, &h->node.hard.config, ha_set_first(send->to)));
+			sim_check_loss_voted(w, h, sim_host_by_incarnation(w, &h->node.peer[ha_set_first(send->to)].incarnation));
 	}
 }
 
@@ -127,11 +129,13 @@ sim_check_loss_promoted(SimWorld *w, const SimHost *h, HaTerm term, int record)
 void
 sim_check_loss_acked(SimWorld *w, const SimHost *h, int record)
 {
+	const HaSyncRule *rule = &h->node.hard.config.rule;
 	SimCut *cut = &w->plan.cut;
 	SimUs limit = SIM_SILENCE_LIMIT_MS * SIM_MS * (w->setup.etcd ? 5 : 4) / 4 + 6 * w->net.delay_max;
 
-	if (h->index != cut->leader || (cut->hosts >> h->index & 1) == 0 || h->node.hard.config.rule.sync ||
-		w->now <= cut->since + w->net.delay_max)
+	if (h->index != cut->leader || (cut->hosts >> h->index & 1) == 0 || w->now <= cut->since + w->net.delay_max)
+		return;
+	if (ha_sync_binds_all(rule) || (rule->sync && rule->k == 0))
 		return;
 	if (cut->first_ack == 0 && w->wal.record[record].end > h->fence.commit_lsn)
 		cut->first_ack = w->now;
@@ -170,7 +174,7 @@ sim_check_loss_in_doubt(SimWorld *w, const SimHost *candidate, HaSet voters)
 	const HaConfig *config = &candidate->durable.config;
 	bool any_left_early = false;
 
-	if (!candidate->times.loss_bounded || config->rule.sync || ha_set_has(voters, config->leader))
+	if (!candidate->times.loss_bounded || ha_sync_binds_all(&config->rule) || ha_set_has(voters, config->leader))
 		return false;
 	for (HaSet s = voters; s != 0; s &= s - 1)
 	{

@@ -188,6 +188,10 @@ elected_by_data_quorum(SimWorld *w, const SimHost *h, const SimBefore *before)
 
 	if (!before->rule.sync || ha_set_has(granted, before->leader))
 		return;
+
+	/* R64: whether that word was true is judged at the promotion, by leader_holds_acknowledged. */
+	if (before->rule.is_lenient && w->check.term[before->version.term].has_stopped)
+		return;
 	if (count(granted & others) + (int) before->rule.k <= count(others))
 		sim_fail(w, h, "elected_by_data_quorum",
 				 "%d of %d synchronous members, k %u, last leader %u did not vote (R15)", count(granted & others),
@@ -265,8 +269,8 @@ survivor_waits(SimWorld *w, const SimHost *h)
 	const HaNode *node = &h->node;
 	const HaConfig *config = &node->hard.config;
 
-	if (!config->rule.sync && node->token.term == 0 && node->attempts == 0 && count(node->granted) == 2 &&
-		count(ha_config_data_voters(config)) > 3)
+	if (!ha_sync_binds_all(&config->rule) && node->token.term == 0 && node->attempts == 0 &&
+		count(node->granted) == 2 && count(ha_config_data_voters(config)) > 3)
 		sim_fail(w, h, "survivor_waits", "goes on with etcd alone in its first campaign (R52)");
 }
 

@@ -131,6 +131,8 @@ judge(SimWorld *w, SimHost *h, SimCommit *c)
 	const HaGate *gate = &h->fence.gate;
 
 	c->seq = h->fence.seq;
+	for (uint32_t i = 0; i < gate->rule_count; i++)
+		c->is_relaxed &= !ha_sync_binds_all(&gate->rule[i]);
 	if (!gate->open || gate->term != c->term)
 	{
 		w->counts.unknown++;
@@ -138,11 +140,11 @@ judge(SimWorld *w, SimHost *h, SimCommit *c)
 		sim_worker_wake(w, h);
 		return;
 	}
-	if (!rules_met(w, h, c))
+	if (!c->is_relaxed && !rules_met(w, h, c))
 		return;
 	sim_check_pace_waited(w, h, c);
 	c->phase = SIM_COMMIT_JUDGED;
-	c->rule_count = gate->rule_count;
+	c->rule_count = c->is_relaxed ? 0 : gate->rule_count;
 	memcpy(c->rule, gate->rule, sizeof(c->rule));
 	sim_check_judged(w, h, c);
 	c->due = w->now + (sim_chance(w, 100) ? sim_between(w, 0, (sim_chance(w, 200) ? 80 : 20) * SIM_MS) : 0);
@@ -309,7 +311,8 @@ sim_client_turn(SimWorld *w)
 		*c = (SimCommit){.phase = SIM_COMMIT_BEGUN,
 						 .due = w->now + gap,
 						 .term = h->fence.gate.term,
-						 .seq = h->fence.seq};
+						 .seq = h->fence.seq,
+						 .is_relaxed = w->setup.is_auto && sim_chance(w, 300)};
 		if (gap == 0)
 			sim_fence_timer(w, h);
 		else

@@ -32,6 +32,7 @@ typedef struct SimCommit
 	uint64_t seq;		 /* publication of the gate that it saw last */
 	uint32_t rule_count; /* JUDGED: by which rules */
 	HaSyncRule rule[2];
+	bool is_relaxed; /* It waits for no standby, and is judged by no rule (R62). */
 } SimCommit;
 
 /* Shared memory, as the backends see it. */

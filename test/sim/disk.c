@@ -14,8 +14,10 @@ saved(SimHost *h)
 static void
 either(SimWorld *w, SimHost *h)
 {
-	if (sim_chance(w, 500))
-		saved(h);
+	if (!sim_chance(w, 500))
+		return;
+	saved(h);
+	sim_check_written(w, h); /* A new member may copy this state before the host runs again. */
 }
 
 bool

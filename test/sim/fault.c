@@ -252,6 +252,15 @@ stop_worker(SimWorld *w, SimHost *h)
 {
 	if (!h->running)
 		return;
+	if (w->setup.is_auto && !h->witness && sim_worker_awake(w, h) && sim_chance(w, 500))
+	{
+		/* It takes the signal for a stop of its server, and resigns. Its successor may take the term up again (R64). */
+		sim_say(w, h, "the ha worker is told to end");
+		h->leaving = true;
+		sim_worker_turn(w, h, &(HaEvent){.kind = HA_EVENT_RESIGN, .reason = HA_RESIGN_STOPPING});
+		sim_timer_set(h, SIM_TIMER_WORKER, w->now + sim_between(w, 100 * SIM_MS, 300 * SIM_MS));
+		return;
+	}
 	sim_say(w, h, "the ha worker is killed");
 	sim_worker_end(w, h);
 	sim_timer_set(h, SIM_TIMER_WORKER,

@@ -199,6 +199,12 @@ first_config(SimWorld *w, HaConfig *config)
 		config->rule = (HaSyncRule){.sync = true, .sync_set = ha_set_of(1)};
 		config->k_min = config->k_min > 0;
 	}
+	if (w->setup.is_auto)
+	{
+		config->is_auto = config->rule.is_lenient = true;
+		config->k_min = 0;
+		config->k_wanted = ha_config_auto_k(config);
+	}
 }
 
 void

@@ -9,9 +9,9 @@
 void
 sim_operator_begin(SimWorld *w)
 {
-	w->operator=(SimOperator){.due = 2 * (SimUs) w->plan.election_timeout_ms * SIM_MS,
-							  .join_host = SIM_HOSTS_MAX,
-							  .drop_host = SIM_HOSTS_MAX};
+	w->operator = (SimOperator){.due = 2 * (SimUs) w->plan.election_timeout_ms * SIM_MS,
+								.join_host = SIM_HOSTS_MAX,
+								.drop_host = SIM_HOSTS_MAX};
 }
 
 /* Gives a request to the leader's ha worker; its number, 0 = nobody takes it. */
@@ -50,7 +50,7 @@ drop_somebody(SimWorld *w, SimHost *leader)
 	HaId id = any_member(w, config);
 	SimHost *h = sim_host_of(w, config, id);
 
-	if (ha_set_count(config->voters) <= 2 || h == NULL || h == leader || w->operator.drop_host<SIM_HOSTS_MAX)
+	if (ha_set_count(config->voters) <= 2 || h == NULL || h == leader || w->operator.drop_host < SIM_HOSTS_MAX)
 		return;
 	if (!h->witness && ha_set_count(ha_config_data(config)) <= 2)
 		return;
@@ -67,9 +67,22 @@ change_sync(SimWorld *w, SimHost *leader)
 	bool sync = (w->setup.k > 0) != sim_chance(w, 100);
 	uint32_t k = sync ? 1 + sim_below(w, w->setup.data - 1) : 0;
 
+	if (w->setup.is_auto && sim_chance(w, 600))
+	{
+		ask(w, leader, (HaRequest){.kind = HA_REQUEST_SET_SYNC, .is_auto = true, .k_min = sim_chance(w, 200)});
+		return;
+	}
 	if (!sync && leader->node.hard.config.k_wanted == 0)
 		return;
 	ask(w, leader, (HaRequest){.kind = HA_REQUEST_SET_SYNC, .k_wanted = k, .k_min = k > 0 ? sim_below(w, 2) : 0});
+}
+
+static void
+give_up_minimum(SimWorld *w, SimHost *leader)
+{
+	const HaConfig *config = &leader->node.hard.config;
+
+	ask(w, leader, (HaRequest){.kind = HA_REQUEST_SET_SYNC, .k_wanted = config->k_wanted, .is_auto = config->is_auto});
 }
 
 void
@@ -219,7 +232,7 @@ join_step(SimWorld *w, SimHost *h, SimHost *leader)
 	{
 		/* Rather no synchronous member than no writes. */
 		o->give_way = false;
-		ask(w, leader, (HaRequest){.kind = HA_REQUEST_SET_SYNC, .k_wanted = leader->node.hard.config.k_wanted});
+		give_up_minimum(w, leader);
 		return;
 	}
 	o->join_until = w->now + 3 * (SimUs) w->plan.election_timeout_ms * SIM_MS;
@@ -299,7 +312,7 @@ lower_k_min(SimWorld *w, SimHost *leader)
 	const HaConfig *config = &leader->node.hard.config;
 
 	if (ha_config_no_vote(config) != 0 && ha_set_count(ha_config_sync_candidates(config)) <= (int) config->k_min)
-		ask(w, leader, (HaRequest){.kind = HA_REQUEST_SET_SYNC, .k_wanted = config->k_wanted});
+		give_up_minimum(w, leader);
 }
 
 void

@@ -17,6 +17,7 @@ typedef struct SimTopology
 	bool upgrades;
 	bool holds;
 	bool paces;
+	bool is_auto;
 } SimTopology;
 
 extern const SimTopology sim_topologies[];

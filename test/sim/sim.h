@@ -38,6 +38,7 @@ typedef struct SimSetup
 	bool upgrades; /* The operator makes major upgrades, and goes back. */
 	bool holds;	   /* The leader holds commits while the majority is silent (R60). */
 	bool paces;	   /* The leader goes on without a standby that keeps commits waiting (R61). */
+	bool is_auto;  /* The synchronous mode is the automatic one, and some commits are relaxed (R62). */
 	bool sync;
 	bool trace;
 	uint64_t without; /* faults that must not happen: bits of SimFault */

@@ -286,6 +286,8 @@ void
 sim_worker_start(SimWorld *w, SimHost *h)
 {
 	sim_timer_set(h, SIM_TIMER_WORKER, SIM_NEVER);
+	if (w->setup.is_auto && h->leaving && h->running && h->pg.state != SIM_PG_DYING)
+		sim_worker_end(w, h); /* It has waited long enough for the commits in flight. */
 	if (h->running || !h->powered || h->out ||
 		(!h->witness && (h->pg.state == SIM_PG_DOWN || h->pg.state == SIM_PG_DYING)))
 		return;

@@ -28,7 +28,7 @@ sub new
 	$self->channel($_, $args{channels}{$_}) for sort keys %{ $args{channels} // {} };
 	my $make = $args{alone} ? 'plain' : 'new';
 	$self->{cluster} = ($args{class} // 'HaOps')->$make(nodes => $args{nodes} // 1, witnesses => $args{witnesses} // 0,
-		initdb => $args{initdb}, sync => $args{sync} // 0,
+		initdb => $args{initdb}, sync => $args{sync},
 		options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\n"
 			. "pg_haops.channel_directory = '$self->{channels}'\n" . ($args{options} // ''));
 	$self->{alone} = $args{alone};

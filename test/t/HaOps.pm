@@ -122,7 +122,8 @@ sub free_port
 	}
 }
 
-# HaOps->new(nodes => 3, witnesses => 0, sync => 0, options => 'lines for postgresql.conf', create => [its options])
+# HaOps->new(nodes => 3, witnesses => 0, options => 'lines for postgresql.conf', create => [its options])
+# sync => K: the cluster gets this mode instead of the default.
 # lossy => 1: the test elects a standby that lacks commits on purpose, for instance to cause a rewind.
 sub new
 {
@@ -138,11 +139,11 @@ sub new
 	$ENV{HAOPS_STAND_INS} = $self->{dir};
 	my $began = Time::HiRes::time();
 	local $self->{setting_up} = 1;
-	$self->create($args{sync} // 0, @{ $args{create} // [] });
+	$self->create($args{sync} // ($args{lossy} ? 0 : undef), @{ $args{create} // [] });
 	$self->join_node("n$_") for 2 .. ($args{nodes} // 3);
 	$self->join_witness("w$_") for 1 .. ($args{witnesses} // 0);
-	$self->until_synchronous($self->others($self->until_true(sub { $self->leader }, 'somebody leads')))
-	  if $args{sync};
+	my $leader = $self->until_true(sub { $self->leader }, 'somebody leads');
+	$self->until_synchronous($self->others($leader)) if $args{sync} || ($self->status($leader) // {})->{sync_auto};
 	$self->require_one_verdict if is_step('pg_haops', 'join');
 	note_time('set-up', $began);
 	return $self;
@@ -281,7 +282,7 @@ sub create
 	$self->run_ok('pg_haops', 'create', '--data', $self->data('n1'), '--name', 'n1', '--cluster',
 		$ENV{PG_HAOPS_CLUSTER_NAME} // 'story',
 		'--address', $self->place('n1', 'port'), '--peer', $self->place('n1', 'peer'), '--initdb',
-		($sync ? ('--sync', $sync) : ()), @options, @CACHED);
+		(defined $sync ? ('--sync', $sync) : ()), @options, @CACHED);
 	$self->settle_conf($node);
 	$self->start('n1');
 	$self->until_true(sub { $self->leader eq 'n1' }, 'n1 leads');

@@ -85,8 +85,8 @@ show_loss(const HaStatus *self)
 	printf("A publisher does not send lost rows again: if this cluster has subscriptions, copy their tables again.\n");
 	if (self->config.k_min > 0)
 		printf("This member will accept writes without a standby. To require standbys again, run SELECT "
-			   "haops.set_sync(%u, %u) afterwards.\n",
-			   self->config.k_wanted, self->config.k_min);
+			   "haops.set_sync(%d, %u) afterwards.\n",
+			   ha_config_sync_mode(&self->config), self->config.k_min);
 	if (self->config.paused && self->config.leader != self->id)
 		printf("Automatic failover is paused: if %s is only cut off, it continues to acknowledge commits.\n"
 			   "Make sure that its server is stopped.\n",

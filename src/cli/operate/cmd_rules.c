@@ -8,6 +8,7 @@
 #include "operate/reach.h"
 #include "common/clock.h"
 #include "common/process.h"
+#include "setup/price.h"
 #include "status/pure/members.h"
 
 #define AGAIN_US (50 * HA_US_PER_MS)
@@ -24,9 +25,11 @@ static const HaOption sync_options[] = {HA_REACH_OPTIONS(reach),
 static const HaOption priority_options[] = {HA_REACH_OPTIONS(reach), {0}};
 
 static const HaCommand sync_command = {"sync",
-									   "K [--at-least N] [OPTION]...",
+									   "auto|K [--at-least N] [OPTION]...",
 									   "Makes commits wait for K standbys, or for all available ones if there are\n"
-									   "fewer. 0 means asynchronous replication.",
+									   "fewer. 0 means asynchronous replication. auto, the default, waits for as\n"
+									   "many voting standbys as the cluster tolerates failures, except where\n"
+									   "synchronous_commit is off or local.",
 									   sync_options,
 									   false,
 									   1};
@@ -58,7 +61,7 @@ await_rule(const HaRequest *request, HaStatus *status, HaFault *fault)
 
 	while (ha_contact_leader(&reach.contact, status, NULL, reach.limit_us, fault))
 	{
-		if (ha_status_has_rule(status, request->k_wanted, request->k_min))
+		if (ha_status_has_rule(status, request))
 			return true;
 		if (ha_clock_now().mono_us >= until_us || !ha_process_pause(AGAIN_US))
 			return ha_fault(fault,
@@ -83,18 +86,37 @@ has_enough(long wanted, HaStatus *status, HaFault *fault)
 	for (const HaMember *member = status->config.member; member < status->config.member + status->config.member_count;
 		 member++)
 		standbys += member->id != status->id && (member->flags & HA_MEMBER_DATA) &&
-			(!(member->flags & HA_MEMBER_NO_VOTE) || ha_config_manual(&status->config)) &&
+			(!(member->flags & HA_MEMBER_NO_VOTE) || (ha_config_manual(&status->config) && wanted != HA_SYNC_AUTO)) &&
 			!ha_members_row(status, member).delayed;
 	if (least > standbys)
 		return ha_fault(fault,
 						"lower --at-least, or add a standby; delayed standbys do not count, nor do standbys "
-						"without a vote unless failover is manual",
+						"without a vote, except with sync K and manual failover",
 						"there are fewer than %ld standbys: all writes would stop", least);
 	tagged = ha_config_never_sync(&status->config);
 	return tagged == 0 || least > 0 ||
 		ha_set_count(ha_config_data(&status->config) & ~tagged & ~ha_set_of(status->id)) > 0 ||
 		ha_fault(fault, "remove the tag from a standby with pg_haops tag NAME none",
 				 "all standbys have the tag never-synchronous: no standby could take over");
+}
+
+static void
+tell_mode(const HaConfig *config)
+{
+	if (config->k_wanted == 0 && config->is_auto)
+		printf("commits do not wait, because no standby has a vote; they will as soon as one has\n");
+	else if (config->k_wanted == 0)
+		printf("commits do not wait for a standby\n");
+	else if (config->k_min == 0)
+		printf("commits wait for %u of the standbys, or for all available standbys if there are fewer\n",
+			   config->k_wanted);
+	else
+		printf("commits wait for %u of the standbys; writes stop if fewer than %u are available\n", config->k_wanted,
+			   config->k_min);
+	if (config->k_wanted > config->k_min && ha_config_never_sync(config) != 0)
+		printf("standbys with the tag never-synchronous are not counted\n");
+	if (config->is_auto && config->k_wanted > 0)
+		puts(HA_PRICE_EXCEPTION);
 }
 
 int
@@ -111,13 +133,15 @@ ha_cmd_sync(int argc, char **argv)
 
 	if (!ha_command_read(&sync_command, argc, argv, &operand, &code))
 		return code;
-	if (!ha_command_number(&sync_command, "number of standbys", argv[operand], 0, HA_MEMBERS_MAX - 1, &wanted))
+	if (!ha_command_sync_mode(&sync_command, "number of standbys", argv[operand], &wanted))
 		return HA_EXIT_USAGE;
-	if (least > wanted)
+	request.is_auto = wanted == HA_SYNC_AUTO;
+	if (least > wanted && !request.is_auto)
 		return ha_command_misuse(&sync_command, "--at-least cannot be greater than K");
 	if (!ha_reach_open(&reach, &sync_command, &code))
 		return code;
-	request.k_wanted = (uint32_t) wanted;
+	if (!request.is_auto)
+		request.k_wanted = (uint32_t) wanted;
 	request.k_min = (uint32_t) least;
 	ok = has_enough(wanted, &status, &fault) &&
 		ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, &fault) &&
@@ -125,14 +149,7 @@ ha_cmd_sync(int argc, char **argv)
 	ha_reach_close(&reach);
 	if (!ok)
 		return ha_command_fail(&sync_command, &fault);
-	if (wanted == 0)
-		printf("commits do not wait for a standby\n");
-	else if (least == 0)
-		printf("commits wait for %ld of the standbys, or for all available standbys if there are fewer\n", wanted);
-	else
-		printf("commits wait for %ld of the standbys; writes stop if fewer than %ld are available\n", wanted, least);
-	if (wanted > least && ha_config_never_sync(&status.config) != 0)
-		printf("standbys with the tag never-synchronous are not counted\n");
+	tell_mode(&status.config);
 	return HA_EXIT_OK;
 }
 
@@ -176,6 +193,21 @@ ha_cmd_priority(int argc, char **argv)
 	return ha_reach_end(&reach, &priority_command, set_priority(argv[operand], priority, &fault), &fault);
 }
 
+/* The automatic mode waits for fewer standbys when fewer are willing, but a failover needs one. */
+[[nodiscard]] static bool
+can_spare(const HaConfig *config, const HaMember *member, HaFault *fault)
+{
+	HaSet willing = ha_config_sync_candidates(config) & ~ha_config_never_sync(config) & ~ha_set_of(member->id);
+	uint32_t needed = config->k_wanted;
+
+	if (config->is_auto && needed > 0)
+		needed = 1;
+	if (needed == 0 || ha_set_count(willing) > (int) needed)
+		return true;
+	return ha_fault(fault, "lower the number with pg_haops sync first",
+					"commits must wait for %u of the standbys, and too few would remain", needed);
+}
+
 static bool
 set_tag(const char *name, uint32_t tags, HaFault *fault)
 {
@@ -190,11 +222,8 @@ set_tag(const char *name, uint32_t tags, HaFault *fault)
 		return false;
 	if ((member->flags & HA_MEMBER_DATA) == 0)
 		return ha_fault(fault, NULL, "%s is a witness, and tags apply only to nodes", name);
-	if (tags == HA_MEMBER_NEVER_SYNC && config->k_wanted > 0 &&
-		ha_set_count(ha_config_sync_candidates(config) & ~ha_config_never_sync(config) & ~ha_set_of(member->id)) <=
-			(int) config->k_wanted)
-		return ha_fault(fault, "lower the number with pg_haops sync first",
-						"commits must wait for %u of the standbys, and too few would remain", config->k_wanted);
+	if (tags == HA_MEMBER_NEVER_SYNC && !can_spare(config, member, fault))
+		return false;
 	request.member.id = member->id;
 	request.member.flags = tags != 0 ? tags | (member->flags & HA_MEMBER_TAGS) : 0;
 	if (!ha_contact_request(&reach.contact, 0, &request, &reply, reach.limit_us, fault))

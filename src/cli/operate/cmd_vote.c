@@ -7,6 +7,7 @@
 #include "cli/commands.h"
 #include "operate/reach.h"
 #include "common/pure/quantity.h"
+#include "setup/price.h"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S};
 
@@ -32,6 +33,8 @@ show_voters(const HaConfig *config)
 		puts("failover is manual: stop the leader before you run pg_haops failover --force");
 	else if (ha_set_count(config->voters) == 2 && ha_config_arbiter(config) == 0)
 		puts("there are only two voters: if either fails, writes stop");
+	fflush(stdout);
+	ha_price_tell_no_voter(config);
 }
 
 static bool

@@ -13,10 +13,12 @@
 #include "settings/quarantine.h"
 #include "setup/create.h"
 #include "setup/defaults.h"
+#include "setup/price.h"
 
 #define PRIORITY 100
 
-static HaCreateGiven given = {.sync = -1};
+static HaCreateGiven given = {.sync = HA_ORIGIN_SYNC_UNKNOWN};
+static const char *sync_word;
 static HaEtcd etcd;
 static HaTakeover takeover = {.etcd = &etcd};
 
@@ -37,10 +39,9 @@ static const HaOption options[] =
 	 {"initdb", HA_OPTION_FLAG, &given.initdb, NULL,
 	  "create the data directory, with checksums, and\npreload pg_stat_statements if it is installed"},
 	 {"initdb-option", HA_OPTION_LIST, &given.initdb_options, "OPTION", "an option for initdb; can be repeated"},
-	 {"sync", HA_OPTION_NUMBER, &given.sync, "K",
-	  "synchronous mode: commits wait for K standbys, once\n"
-	  "standbys have joined; default: 0 (asynchronous)",
-	  0, HA_MEMBERS_MAX - 1},
+	 {"sync", HA_OPTION_TEXT, &sync_word, "K",
+	  "commits wait for K standbys, once they have joined;\n"
+	  "0 is asynchronous; default: auto (see pg_haops sync)"},
 	 {"set", HA_OPTION_LIST, &given.settings, "NAME=VALUE", "a setting for postgresql.conf; can be repeated"},
 	 {"network", HA_OPTION_TEXT, &given.network, "CIDR",
 	  "comma-separated networks from which members can\n"
@@ -128,6 +129,8 @@ read_given(HaCreate *plan, HaExit *code)
 	given.names_data = given.places.data != NULL;
 	if (!read_etcd(plan, code) || !check_names(code))
 		return false;
+	if (sync_word != NULL && !ha_command_sync_mode(&command, "--sync", sync_word, &given.sync))
+		return false;
 	member->sql_port = HA_DEFAULTS_NO_PORT;
 	if ((given.peer != NULL &&
 		 !ha_reach_address(&command, "peer", given.peer, HA_DEFAULTS_NO_PORT, member->peer_host, &member->peer_port)) ||
@@ -198,6 +201,8 @@ tell_settings(const HaCreate *plan)
 	if (off.text[0] != '\0')
 		ha_command_say("postgresql.auto.conf turns these off, as in every copy of a member: %s; " HA_QUARANTINE_ADVICE,
 					   off.text);
+	if (given.sync == HA_SYNC_AUTO)
+		ha_price_tell_create(&plan->standbys, plan->member.sql_port);
 	if (given.sync > 0 && (plan->standbys.count > 0 || given.origin.is_restored))
 		ha_command_say("commits are not synchronous until the first standby has joined");
 	if (ha_create_count_unlogged(local->data, false) > 0)
@@ -218,6 +223,8 @@ static HaExit
 tell_plan(const HaCreate *plan)
 {
 	ha_settings_foretell(&plan->local, &plan->control, &plan->wishes, ha_command_teller());
+	if (given.sync == HA_SYNC_AUTO || given.sync == HA_ORIGIN_SYNC_UNKNOWN)
+		ha_price_tell_create(&plan->standbys, plan->member.sql_port);
 	if (takeover.scope != NULL)
 		ha_takeover_tell_first_steps(&takeover, given.name, given.address, given.peer);
 	else

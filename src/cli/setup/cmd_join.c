@@ -11,6 +11,7 @@
 #include "manager/server.h"
 #include "setup/defaults.h"
 #include "setup/leave.h"
+#include "setup/price.h"
 #include "setup/advertised.h"
 
 #define START_US (300 * 1000 * HA_US_PER_MS)
@@ -212,6 +213,8 @@ run(void)
 	}
 	else
 		code = start(&join, votes, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+	if (made && given.dead == NULL)
+		ha_price_tell_join(&join.contact, &join.leader, &join.member);
 	if (made && ha_config_manual(&join.leader.config))
 		ha_command_say("failover is manual, because only the leader votes");
 	else if (made && given.dead == NULL && join.leader.config.member_count == 2)

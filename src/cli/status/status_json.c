@@ -145,6 +145,8 @@ ha_status_show_json(const HaStatusView *view, const HaReach *reach, bool events)
 	json_object_set_new(object, "sync", json_boolean(config->rule.sync));
 	json_object_set_new(object, "k", json_integer(config->rule.k));
 	json_object_set_new(object, "k_wanted", json_integer(config->k_wanted));
+	json_object_set_new(object, "sync_auto", json_boolean(config->is_auto));
+	json_object_set_new(object, "lossless", json_boolean(ha_status_is_lossless(&view->told)));
 	for (uint32_t i = 0; i < config->member_count; i++)
 		json_array_append_new(members, member_json(view, &config->member[i]));
 	json_object_set_new(object, "members", members);

@@ -9,6 +9,7 @@
 
 #include "cli/command.h"
 #include "cli/status/status_view.h"
+#include "setup/price.h"
 #include "status/pure/glossary.h"
 
 #define CELL_SIZE 96
@@ -123,9 +124,12 @@ show_head(const HaStatusView *view)
 	HaPath name = ha_name_valid(view->told.cluster_name) ? ha_path("%s", view->told.cluster_name) :
 														   ha_path("%02x%02x%02x%02x", id[0], id[1], id[2], id[3]);
 
-	printf(ha_command_language == HA_LANGUAGE_ZH ? "集群 %s，任期 %" PRIu64 "：%s；%s\n" :
-												   "cluster %s, term %" PRIu64 ": %s; %s\n",
-		   name.text, view->told.term, leader_text(view).text, sync_text(view).text);
+	ha_command_print(4,
+					 ha_command_language == HA_LANGUAGE_ZH ? "集群 %s，任期 %" PRIu64 "：%s；%s\n" :
+															 "cluster %s, term %" PRIu64 ": %s; %s\n",
+					 name.text, view->told.term, leader_text(view).text, sync_text(view).text);
+	if (view->has_leader && view->told.config.rule.k > 0 && ha_status_is_relaxed(&view->told))
+		ha_command_print(4, "%s\n", ha_command_text(HA_PRICE_EXCEPTION).text);
 }
 
 static void

@@ -30,6 +30,7 @@
 HA_SQL_FUNCTION(ha_api_cluster_members);
 HA_SQL_FUNCTION(ha_api_events);
 HA_SQL_FUNCTION(ha_api_readiness);
+HA_SQL_FUNCTION(ha_api_is_lossless);
 HA_SQL_FUNCTION(ha_api_fence);
 HA_SQL_FUNCTION(ha_api_roles);
 HA_SQL_FUNCTION(ha_api_member_blocks);
@@ -283,7 +284,7 @@ ha_api_readiness(PG_FUNCTION_ARGS)
 	ha_row_add_text(&row, ha_members_name(status, best));
 	if (candidate == NULL)
 		ha_row_add_null(&row);
-	else if (status->config.rule.sync && status->config.rule.k > 0)
+	else if (ha_status_is_lossless(status))
 		ha_row_add_int8(&row, 0); /* whoever is elected holds every acknowledged commit */
 	else
 		ha_row_add_int8(&row, Max((int64) (status->pg.flush_lsn - candidate->position.lsn), 0));
@@ -291,6 +292,14 @@ ha_api_readiness(PG_FUNCTION_ARGS)
 	ha_row_add_text(&row, ha_verdict_word(ha_verdict(status, (HaVerdictFacts){0}).code));
 	ha_row_put(fcinfo, &row);
 	return (Datum) 0;
+}
+
+Datum
+ha_api_is_lossless(PG_FUNCTION_ARGS)
+{
+	HaStatus *status = palloc(sizeof(HaStatus));
+
+	PG_RETURN_BOOL(ha_shmem_status(status) && ha_status_is_lossless(status));
 }
 
 /* ---- This server's fence ---- */

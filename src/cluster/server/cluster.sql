@@ -65,17 +65,25 @@ LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
 AS 'MODULE_PATHNAME', 'ha_api_readiness';
 COMMENT ON FUNCTION haops_internal.readiness_now() IS 'source of haops.readiness';
 
-CREATE VIEW haops.readiness AS SELECT * FROM haops_internal.readiness_now();
+CREATE FUNCTION haops_internal.is_lossless()
+RETURNS boolean
+LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_is_lossless';
+COMMENT ON FUNCTION haops_internal.is_lossless() IS 'source of haops.readiness.lossless';
+
+CREATE VIEW haops.readiness AS SELECT *, haops_internal.is_lossless() AS lossless FROM haops_internal.readiness_now();
 COMMENT ON VIEW haops.readiness IS
 'whether a failover would succeed now, to which member, and how much WAL it would lose; on the leader only';
 COMMENT ON COLUMN haops.readiness.ready IS 'whether a failure of the leader would lead to a failover';
 COMMENT ON COLUMN haops.readiness.candidate IS 'member that would take over';
 COMMENT ON COLUMN haops.readiness.loss_bytes IS
-'WAL that this member has not received yet, in bytes; 0 in synchronous mode';
+'WAL that this member has not received yet, in bytes; 0 if lossless';
 COMMENT ON COLUMN haops.readiness.reason IS 'what prevents a failover';
 COMMENT ON COLUMN haops.readiness.verdict IS
 'state of the cluster, on any member: well, manual, single, not_ready, unwell, gone, paused, stalled, no_leader,
 no_majority, fenced';
+COMMENT ON COLUMN haops.readiness.lossless IS
+'whether every commit waits for a standby; false if synchronous_commit lets some go without';
 
 CREATE FUNCTION haops_internal.fence_now(
 	OUT member boolean, OUT role text, OUT term bigint, OUT leader text, OUT open boolean, OUT lease interval,
@@ -137,6 +145,7 @@ COMMENT ON FUNCTION haops_internal.cluster_word(text, text) IS
 GRANT SELECT ON haops.cluster, haops.events, haops.readiness, haops.fence TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION
 	haops_internal.cluster_members(), haops_internal.event_list(), haops_internal.readiness_now(),
+	haops_internal.is_lossless(),
 	haops_internal.fence_now(), haops_internal.role_table(), haops_internal.member_blocks(),
 	haops_internal.localized_events(text), haops_internal.cluster_problems(text),
 	haops_internal.cluster_word(text, text)

@@ -20,6 +20,7 @@
 #include "settings/server/fitness.h"
 #include "fence/server/gate.h"
 #include "fence/server/holders.h"
+#include "fence/server/relaxed.h"
 #include "rejoin/server/source.h"
 #include "replication/server/standby.h"
 #include "storage/spin.h"
@@ -426,6 +427,7 @@ read_primary(HaPg *pg, const HaNode *node)
 	pg->state = HA_PG_PRIMARY;
 	pg->checkpointed = pg_atomic_read_u32(&ha_cluster_shmem->checkpoint_tli) == pg->tli;
 	pg->copies = ha_holders_copies();
+	pg->relaxes = ha_relaxed_is_in_use();
 
 	/* In this order, no standby is blamed for a commit that it has just confirmed. */
 	if (ha_gate_waits(&node->gate))

@@ -217,7 +217,7 @@ await_effect(const HaRequest *request)
 	while (ha_shmem_status(status) && ha_clock_now().mono_us < until_us)
 	{
 		if (request->kind == HA_REQUEST_SET_SYNC ?
-				ha_status_has_rule(status, request->k_wanted, request->k_min) :
+				ha_status_has_rule(status, request) :
 				ha_status_has_vote(status, request->member.id, !(request->member.flags & HA_MEMBER_NO_VOTE)))
 			return true;
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, RULE_POLL_MS, PG_WAIT_EXTENSION);
@@ -234,14 +234,16 @@ ha_api_set_sync(PG_FUNCTION_ARGS)
 
 	int32 wanted = PG_GETARG_INT32(0);
 	int32 minimum = PG_GETARG_INT32(1);
-	HaRequest request = {.kind = HA_REQUEST_SET_SYNC};
+	HaRequest request = {.kind = HA_REQUEST_SET_SYNC, .is_auto = wanted == HA_SYNC_AUTO};
 
-	if (wanted < 0 || minimum < 0 || minimum > wanted)
+	if (minimum < 0 || (minimum > wanted && !request.is_auto))
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("the numbers of standbys must be zero or greater, and the minimum must not exceed the "
-						"wanted number")));
-	request.k_wanted = (uint32) wanted;
+						"wanted number"),
+				 errhint("The wanted number -1 stands for the automatic mode.")));
+	if (!request.is_auto)
+		request.k_wanted = (uint32) wanted;
 	request.k_min = (uint32) minimum;
 	answer = ask(known_cluster(), &request);
 	if (!await_effect(&request))

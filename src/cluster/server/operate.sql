@@ -31,7 +31,7 @@ RETURNS text
 LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE
 AS 'MODULE_PATHNAME', 'ha_api_set_sync';
 COMMENT ON FUNCTION haops.set_sync(integer, integer) IS
-'sets how many other members must flush each commit, and the minimum when members fail';
+'sets how many other members must flush each commit (-1 is auto), and the minimum when members fail';
 
 CREATE FUNCTION haops.set_vote(member text, votes boolean)
 RETURNS text

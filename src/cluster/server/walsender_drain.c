@@ -36,8 +36,13 @@ has_commits_to_send(void)
 	bool backends_ended = crashed && ha_clock_boot_us() >= deadline_us - DRAIN_US + BACKENDS_END_US;
 	HaGateView view;
 
-	if (self == NULL || self->state == WALSNDSTATE_STARTUP || !ha_gate_read(&view) || ha_gate_waits(&view.gate) ||
+	if (self == NULL || self->state == WALSNDSTATE_STARTUP || !ha_gate_read(&view) ||
 		(HaUs) pg_atomic_read_u64(&ha_fence_shmem->permits_until_us) < ha_clock_boot_us())
+		return false;
+
+	/* A standby has every commit already, unless some may be relaxed. */
+	if (ha_gate_waits(&view.gate) && ha_sync_binds_all(&view.gate.rule[0]) &&
+		ha_sync_binds_all(&view.gate.rule[view.gate.rule_count - 1]))
 		return false;
 
 	/* Until the ha worker has closed and drained the gate, more commits can be acknowledged. */

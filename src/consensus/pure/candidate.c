@@ -216,6 +216,8 @@ has_data_quorum(const HaNode *node, bool with_leader)
 	HaSet data = ha_config_data_voters(config) & node->vouched & node->granted;
 	HaSet doubted = with_leader || !config->rule.sync ? 0 : ha_set_of(config->leader);
 
+	if (with_leader && ha_loss_has_leaders_word(node))
+		return true;
 	return ha_data_quorum(&config->rule, config->leader, data & ~doubted);
 }
 
@@ -272,8 +274,8 @@ awaits_leader_after_outage(const HaNode *node)
 
 /*
  * R15: in asynchronous mode any majority elects, also one of witnesses and members that are behind. So a pre-vote gives
- * all data voters a moment to answer, and one with more WAL some time to be elected itself. In synchronous mode they
- * get that moment when all rests on the word of the last leader.
+ * all data voters a moment to answer, and one with more WAL some time to be elected itself. That spares relaxed
+ * commits, too. If the rule binds all commits, they get that moment only when all rests on the word of the last leader.
  */
 static bool
 stands_back(const HaNode *node)
@@ -285,7 +287,7 @@ stands_back(const HaNode *node)
 		return false;
 	if (awaits_leader_after_outage(node))
 		return true;
-	if (node->hard.config.rule.sync)
+	if (ha_sync_binds_all(&node->hard.config.rule))
 		return early && !has_data_quorum(node, false);
 	if (node->attempts < MAJORITY_ATTEMPTS && is_minority(node))
 		return true;

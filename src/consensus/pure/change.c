@@ -282,8 +282,11 @@ change_value(HaNode *node, HaEffects *fx, const HaRequest *request)
 	switch (request->kind)
 	{
 		case HA_REQUEST_SET_SYNC:
-			next.k_wanted = request->k_wanted;
+			next.is_auto = request->is_auto;
 			next.k_min = request->k_min;
+			next.k_wanted = request->k_wanted;
+			if (next.is_auto)
+				next.k_wanted = ha_config_auto_k(&next);
 			break;
 		case HA_REQUEST_PAUSE:
 		case HA_REQUEST_RESUME:
@@ -353,7 +356,8 @@ force(HaNode *node, HaEffects *fx)
 	config->voters_previous = 0;
 	config->rule = (HaSyncRule){.sync = config->rule.sync,
 								.k = 0,
-								.sync_set = config->rule.sync ? ha_node_self(node) : 0};
+								.sync_set = config->rule.sync ? ha_node_self(node) : 0,
+								.is_lenient = config->rule.is_lenient};
 	config->k_min = 0;
 	config->paused = false;
 	config->forced_term = term;

@@ -75,6 +75,8 @@ ha_config_valid(const HaConfig *config)
 		return false;
 	if (config->rule.k > HA_MEMBERS_MAX || config->k_wanted > HA_MEMBERS_MAX || config->k_min > config->k_wanted)
 		return false;
+	if (config->rule.is_lenient && !config->rule.sync)
+		return false;
 	return ha_history_valid(&config->history) && config->tli_max >= ha_history_tli_max(&config->history);
 }
 
@@ -258,11 +260,41 @@ ha_config_sync_candidates(const HaConfig *config)
 {
 	HaSet wanted = ha_config_wanted_voters(config);
 
-	if (wanted == ha_set_of(config->leader))
+	if (!config->is_auto && wanted == ha_set_of(config->leader))
 		return ha_config_data(config);
 	/* Until another data member really votes, nobody else can be elected. */
-	if (ha_config_data_voters(config) == ha_set_of(config->leader))
+	if (!config->is_auto && ha_config_data_voters(config) == ha_set_of(config->leader))
 		return ha_config_data(config) & (ha_config_no_vote(config) | config->voters | config->rule.sync_set);
 	/* When manual failover ends, a synchronous standby stays one while it waits for its vote. */
 	return (ha_config_data_voters(config) | config->rule.sync_set) & wanted;
+}
+
+/* With an arbiter, one survivor is enough (R49). */
+static int
+failures_tolerated(const HaConfig *config, HaSet voters)
+{
+	int count = ha_set_count(voters & ~ha_config_arbiter(config));
+
+	if ((voters & ha_config_arbiter(config)) != 0)
+		return count - 1;
+	return count - ha_majority_of(count);
+}
+
+uint32_t
+ha_config_auto_k(const HaConfig *config)
+{
+	HaSet wanted = ha_config_wanted_voters(config);
+	HaSet standbys = ha_config_data(config) & wanted & ~ha_set_of(config->leader);
+	int willing = ha_set_count(standbys & config->voters & ~ha_config_never_sync(config));
+	int k = failures_tolerated(config, wanted & config->voters);
+
+	if (k > willing)
+		k = willing;
+
+	/* A standby counts here while it still waits for its vote, so the rule is synchronous before it can be elected. */
+	if (k < 1)
+		k = standbys != 0;
+	if (k < (int) config->k_min)
+		return config->k_min;
+	return (uint32_t) k;
 }

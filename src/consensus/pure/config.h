@@ -6,6 +6,8 @@
  *		that it holds again, as version (term, 1).
  *	R26	A configuration is committed when a majority of its voters has flushed it; while the list of voters changes, a
  *		majority of the old and of the new list. Nothing relies on an uncommitted configuration.
+ *	R62	In the automatic mode, commits wait for as many voting standbys as the voters tolerate failures, and for at
+ *		least one. A cluster without such a standby is asynchronous. A session may relax its commits.
  */
 #ifndef HA_CONSENSUS_PURE_CONFIG_H
 #define HA_CONSENSUS_PURE_CONFIG_H
@@ -62,6 +64,7 @@ typedef struct HaConfig
 	HaSyncRule rule;
 	uint32_t k_wanted; /* 0 = asynchronous; else the rule uses this k, or fewer when fewer standbys are alive */
 	uint32_t k_min;	   /* the leader never lowers k below this: writes wait instead */
+	bool is_auto;	   /* The leader sets k_wanted by the voters, and its rule is lenient (R62). */
 
 	bool paused; /* only `leader` may be elected; it leads without a lease (R29) */
 
@@ -182,5 +185,27 @@ extern bool ha_config_may_succeed(const HaConfig *config, HaId id);
  * does not matter with manual failover.
  */
 extern HaSet ha_config_sync_candidates(const HaConfig *config);
+
+/* This function returns the k_wanted that the automatic mode gives these members (R62). */
+extern uint32_t ha_config_auto_k(const HaConfig *config);
+
+/* haops.set_sync() and the commands name the automatic mode by this number. */
+#define HA_SYNC_AUTO (-1)
+
+/* This function returns the number that asks for the present mode again. */
+static inline int
+ha_config_sync_mode(const HaConfig *config)
+{
+	if (config->is_auto)
+		return HA_SYNC_AUTO;
+	return (int) config->k_wanted;
+}
+
+/* This is true if only protocol 4 and format 3 of the state file can hold the configuration. */
+static inline bool
+ha_config_needs_auto(const HaConfig *config)
+{
+	return config->is_auto || config->rule.is_lenient;
+}
 
 #endif

@@ -351,6 +351,10 @@ stray_primary(HaNode *node, HaEffects *fx)
 		ha_node_move(node, fx, HA_TRIGGER_RESUMED);
 		ha_leadership_begin(node, fx);
 		node->claimed = (HaPosition){0, 0};
+
+		/* It may have resigned, and that word must not outlast its next commit (R64). */
+		if (node->hard.config.rule.is_lenient)
+			ha_leadership_write(node, fx);
 		return;
 	}
 	if (node->lost_us == 0)

@@ -111,6 +111,8 @@ ha_leadership_write(HaNode *node, HaEffects *fx)
 		return;
 	config->version.number++;
 	config->leader = node->hard.id;
+	if (config->is_auto)
+		config->k_wanted = ha_config_auto_k(config);
 	ha_node_compare_generation(node);
 	fx->persist = true;
 	node->write_pending = true;

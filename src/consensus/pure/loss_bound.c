@@ -45,11 +45,11 @@ distance(const HaNode *node, HaPosition position, HaPosition wanted)
 
 /* ---- The leader ---- */
 
-/* In synchronous mode the data quorum already protects every commit (R15). */
+/* The data quorum already protects every commit that a synchronous rule binds (R15). */
 static bool
 applies(const HaNode *node)
 {
-	return node->times.loss_bounded && !node->hard.config.rule.sync;
+	return node->times.loss_bounded && !ha_sync_binds_all(&node->hard.config.rule);
 }
 
 /* All WAL from before the promotion counts: nobody knows where its last commit lies. */
@@ -205,6 +205,19 @@ ha_loss_resigned(HaNode *node, const HaMessage *m)
 		wait->since_us = node->now.boot_us;
 	wait->resigned = true;
 	wait->leader_lsn = m->position.lsn;
+	if (m->stopping)
+		wait->word = (HaLeadersWord){m->version, m->position};
+}
+
+bool
+ha_loss_has_leaders_word(const HaNode *node)
+{
+	const HaLeadersWord *word = &node->wait.word;
+	const HaConfig *config = &node->hard.config;
+
+	return config->rule.is_lenient && word->end.lsn != 0 && config->version.term == word->end.wal_term &&
+		ha_version_compare(config->version, word->version) <= 0 &&
+		ha_position_compare(ha_node_received(node), word->end) >= 0;
 }
 
 /* After a resignation timeout_until is zero. The next leader counts from when this member has voted for it. */
@@ -323,6 +336,20 @@ ha_loss_own_missing_bytes(const HaNode *node)
 	return distance(node, position, newest.acknowledged);
 }
 
+/* The term stays when a later leader's configuration arrives, for as long as this member has not joined that leader. */
+static void
+note_synchronous_term(HaNode *node)
+{
+	const HaConfig *config = &node->hard.config;
+
+	if (config->version.term != node->hard.joined_term)
+		return;
+	if (!config->rule.sync)
+		node->synchronous_term = 0;
+	else if (ha_version_compare(node->committed, config->version) >= 0)
+		node->synchronous_term = config->version.term;
+}
+
 void
 ha_loss_progress(HaNode *node, HaEffects *fx, HaSet stopped)
 {
@@ -330,6 +357,7 @@ ha_loss_progress(HaNode *node, HaEffects *fx, HaSet stopped)
 	HaId last = node->hard.config.leader;
 	uint64_t missing;
 
+	note_synchronous_term(node);
 	if (wait->since_us == 0 && ha_set_has(stopped, last))
 	{
 		wait->awaited = node->bound.acknowledged;

@@ -1,5 +1,5 @@
 /*
- * loss_bound.h: limits what an automatic failover can lose in asynchronous mode.
+ * loss_bound.h: limits what an automatic failover can lose of the commits that wait for no standby.
  *
  *	R45	Heartbeats name the end of the commits that are nearly pg_haops.max_failover_loss old. Every member stores it,
  *		and no candidate below it gets a vote, not even its own.
@@ -9,6 +9,8 @@
  *	R55	A leader that is stopped cleanly makes all its commits required by R45, and says so in its resignation.
  *	R56	A member that is stopped cleanly while it hears a leader stores that it has left early: it cannot know the last
  *		commits. A quorum with such a member also needs one that has stayed until the leader ended, or that leader.
+ *	R64	In the automatic mode, a candidate that holds all WAL which a cleanly stopped leader has named in its
+ *		resignation has a data quorum (R15). A leader that takes its term up again writes a new configuration first.
  */
 #ifndef HA_CONSENSUS_PURE_LOSS_BOUND_H
 #define HA_CONSENSUS_PURE_LOSS_BOUND_H
@@ -28,7 +30,7 @@ extern bool ha_loss_require_all(HaNode *node);
 
 /*
  * The LSN that a majority requires of every successor. 0 = none is known yet; HA_LSN_MAX = there is no bound, because
- * it is off or commits are synchronous.
+ * it is off or all commits are synchronous.
  */
 extern HaLsn ha_loss_required_lsn(const HaNode *node);
 
@@ -53,6 +55,9 @@ extern bool ha_loss_in_doubt(const HaNode *node);
 /* Follows the wait of R46, and reports a failover that R45 or R56 blocks; called in every step, with HaEvent.stopped.
  */
 extern void ha_loss_progress(HaNode *node, HaEffects *fx, HaSet stopped);
+
+/* R64: this is true if the last leader's resignation stands in for its vote. */
+extern bool ha_loss_has_leaders_word(const HaNode *node);
 
 /* May this voter elect the sender of a pre-vote or vote? */
 extern bool ha_loss_accepts(const HaNode *node, const HaMessage *m);

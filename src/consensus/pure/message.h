@@ -145,6 +145,7 @@ typedef struct HaSummary
 
 	uint64_t missing_bytes; /* acknowledged WAL that it lacks, if that bars it from an election (R45); else 0 */
 	HaSet unreachable;		/* members to which it has no connection */
+	bool relaxes;			/* This is the leader's HaPg.relaxes; protocol 4 has it. */
 } HaSummary;
 
 typedef struct HaMessage

@@ -65,6 +65,7 @@ typedef struct HaPg
 	HaSet copies;		   /* primary: members that a clone or a rewind makes a copy of it */
 	bool held_shut;		   /* the operator's command is to end before this member accepts writes */
 	bool unreached;		   /* no other member can open a connection to this one, or its log hangs */
+	bool relaxes;		   /* Sessions of this primary relax their commits (R62). Only the views use this. */
 
 	/* A primary has these (pace.h). */
 	HaLsn waiting_lsn;				   /* The oldest commit that waits for standbys ends here; 0 means none. */
@@ -160,6 +161,13 @@ typedef struct HaPace
 	HaPaceOfMember member[HA_ID_MAX + 1];
 } HaPace;
 
+/* A leader that was stopped cleanly has acknowledged nothing beyond `end`, while no later version exists (R64). */
+typedef struct HaLeadersWord
+{
+	HaVersion version;
+	HaPosition end;
+} HaLeadersWord;
+
 /* The wait for a candidate that holds enough WAL (loss_bound.h). Every heartbeat resets it. */
 typedef struct HaLossWait
 {
@@ -175,6 +183,7 @@ typedef struct HaLossWait
 	HaLossBound refused_by; /* a refusing voter's; only for reports, because a witness is not trusted */
 	HaUs blocked_us;		/* since when R45 bars this member, and no better one is heard */
 	bool reported;
+	HaLeadersWord word;
 
 	/* Of the voters that have granted in this phase of a campaign (R56). */
 	bool any_left_early;
@@ -209,9 +218,10 @@ typedef struct HaNode
 	HaPrng prng;
 	HaUs wake_us; /* BOOTTIME at which a TICK is wanted at the latest */
 
-	/* The caller stores these two in the background when they change, and sets them after ha_node_start(). */
+	/* The caller stores these three in the background when they change, and sets them after ha_node_start(). */
 	HaLossBound bound; /* R45 */
 	bool left_early;   /* it was stopped while a leader could still commit, and has not heard from one since (R56) */
+	HaTerm synchronous_term; /* This member has last received the WAL of this term, whose last rule was synchronous. */
 	HaLossWait wait;
 	HaCommitAges ages;
 

@@ -11,8 +11,8 @@
 #define AGE_KEEPS_UP (HA_PACE_STEPS / 2)
 #define AGE_LATE HA_PACE_STEPS
 
-/* While a standby is out, it cannot take over, so the wait after a relapse must not grow without a limit. */
-#define PROBATION_DOUBLINGS_MAX 4
+/* A standby that is out cannot take over. The longest wait ends before the channels hear of that, after 30 s. */
+#define PROBATION_DOUBLINGS_MAX 3
 #define FORGET_TIMEOUTS 100
 
 #define HURRIED_HEARTBEATS 10

@@ -58,7 +58,15 @@ typedef struct HaSyncRule
 	bool sync; /* false: asynchronous mode, no data quorum is asked for */
 	uint32_t k;
 	HaSet sync_set;
+	bool is_lenient; /* A session may relax its commits: they then wait for no standby, and R45 covers them (R62). */
 } HaSyncRule;
+
+/* This is true if the rule covers every commit, so that the rules for the loss of commits are not needed. */
+static inline bool
+ha_sync_binds_all(const HaSyncRule *rule)
+{
+	return rule->sync && !rule->is_lenient;
+}
 
 /* True when the members in `holders` (the leader excluded or not) make a commit of `leader` acknowledgeable. */
 extern bool ha_sync_satisfied(const HaSyncRule *rule, HaId leader, HaSet holders);

@@ -12,7 +12,7 @@ typedef enum HaRequestKind
 	HA_REQUEST_DROP_MEMBER,	   /* member.id; member.incarnation, unless that is zero */
 	HA_REQUEST_SET_PRIORITY,   /* member.id, member.priority */
 	HA_REQUEST_SET_ADDRESS,	   /* member.id, the hosts and ports */
-	HA_REQUEST_SET_SYNC,	   /* k_wanted, k_min */
+	HA_REQUEST_SET_SYNC,	   /* k_wanted or is_auto, k_min */
 	HA_REQUEST_PAUSE,
 	HA_REQUEST_RESUME,
 	HA_REQUEST_TRANSFER, /* member.id, 0 = the best */
@@ -41,6 +41,7 @@ typedef struct HaRequest
 	HaMember member;
 	uint32_t k_wanted;
 	uint32_t k_min;
+	bool is_auto;
 	char asker[HA_ASKER_SIZE]; /* the account that asks, and from where: for people who read the events */
 } HaRequest;
 
@@ -60,7 +61,7 @@ typedef enum HaAnswer
 	HA_ANSWER_DENIED,		 /* whoever asks has only a witness's key */
 	HA_ANSWER_MISCONFIGURED, /* a switchover restarts the leader's server, which would not start */
 	HA_ANSWER_TWO_KEYS,		 /* a new member would know one of them, and not understand all members */
-	HA_ANSWER_TOO_OLD		 /* only from a leader of release 1.3, which has not heard the protocol of every member */
+	HA_ANSWER_TOO_OLD		 /* A member runs release 1.3, which does not know the change. */
 } HaAnswer;
 
 /* Why the server ends its part: the reason for a resignation. */

@@ -210,6 +210,7 @@ summarize(HaNode *node)
 		node->summary[i].blocks = node->pg.told_blocks;
 		node->summary[i].replay_lsn = node->pg.replay_lsn;
 		node->summary[i].primary = node->pg.state == HA_PG_PRIMARY;
+		node->summary[i].relaxes = node->pg.relaxes;
 	}
 }
 

@@ -9,7 +9,7 @@
 static bool
 rule_equal(const HaSyncRule *a, const HaSyncRule *b)
 {
-	return a->sync == b->sync && a->k == b->k && a->sync_set == b->sync_set;
+	return a->sync == b->sync && a->k == b->k && a->sync_set == b->sync_set && a->is_lenient == b->is_lenient;
 }
 
 /*
@@ -70,6 +70,7 @@ wanted_rule(const HaNode *node)
 
 	if (!rule.sync)
 		return rule;
+	rule.is_lenient = config->is_auto;
 	rule.sync_set = ha_node_self(node);
 	for (HaSet s = ha_config_sync_candidates(config) & ~ha_node_self(node); s != 0; s &= s - 1)
 	{
@@ -176,6 +177,13 @@ write_rule(HaNode *node, HaEffects *fx)
 	note->value = node->shift_rule.k;
 }
 
+/* R63: under a pause only this member can be elected, and the end of the pause is written after the rule. */
+static bool
+awaits_majority(const HaNode *node)
+{
+	return node->write_pending && !(node->hard.config.paused && node->pause_committed);
+}
+
 void
 ha_shift_progress(HaNode *node, HaEffects *fx)
 {
@@ -183,7 +191,7 @@ ha_shift_progress(HaNode *node, HaEffects *fx)
 
 	if (node->shift == HA_SHIFT_WRITE)
 	{
-		if (node->write_pending)
+		if (awaits_majority(node))
 			return;
 		set_gate(node, fx, &node->hard.config.rule, NULL);
 		node->shift = HA_SHIFT_NONE;
@@ -209,6 +217,6 @@ ha_shift_progress(HaNode *node, HaEffects *fx)
 		}
 		begin(node, fx, wanted);
 	}
-	if (node->shift == HA_SHIFT_BARRIER && !node->write_pending && barrier_reached(node))
+	if (node->shift == HA_SHIFT_BARRIER && !awaits_majority(node) && barrier_reached(node))
 		write_rule(node, fx);
 }

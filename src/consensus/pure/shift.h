@@ -5,6 +5,7 @@
  *		leader puts both rules into the gate, waits until commits that saw only the old one have ended (drain), waits
  *		until the new rule holds for all WAL so far (barrier), commits the configuration with the new rule (write),
  *		and removes the old rule from the gate.
+ *	R63	Under a committed pause, the leader need not wait until the configuration with the new rule is committed.
  *
  * Up to the barrier the change may be taken back, because nothing outside the gate has seen the new rule yet.
  */

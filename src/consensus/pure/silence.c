@@ -11,7 +11,9 @@ applies(const HaNode *node)
 {
 	const HaConfig *config = &node->hard.config;
 
-	return node->times.silence_limit_ms != 0 && !config->rule.sync && !(config->paused && node->pause_committed) &&
+	if (ha_sync_binds_all(&config->rule) || (config->rule.sync && config->rule.k == 0))
+		return false;
+	return node->times.silence_limit_ms != 0 && !(config->paused && node->pause_committed) &&
 		ha_quorum(config, config->voters & ~ha_node_self(node), config->voters);
 }
 

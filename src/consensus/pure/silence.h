@@ -1,8 +1,8 @@
 /*
  * silence.h: a leader that may be cut off holds its commits long before its lease expires.
  *
- *	R60	In asynchronous mode the leader asks the voters for a sign of life soon after each commit. It acknowledges
- *		nothing while so many of them have left a question unanswered that the rest is no majority.
+ *	R60	Where commits can be asynchronous, the leader asks the voters for a sign of life soon after each commit. It
+ *		acknowledges nothing while so many of them have left a question unanswered that the rest is no majority.
  *
  * The question is a heartbeat, or a pre-vote that nobody can grant. Every member answers such a pre-vote, it
  * restarts no election timeout, and etcd is only read for it. A quarter of pg_haops.silence_limit lies between two

@@ -35,6 +35,7 @@
 #include "fence/server/holders.h"
 #include "runtime/server/guc.h"
 #include "fence/server/publisher.h"
+#include "fence/server/relaxed.h"
 #include "fence/server/writes.h"
 #include "runtime/server/hook.h"
 #include "runtime/server/process_kind.h"
@@ -56,6 +57,9 @@ static struct
 	HaPermit permit;			/* under which it was admitted */
 	XLogRecPtr last_commit_end; /* XactLastCommitEnd before it */
 	bool synchronous;			/* it was admitted in synchronous mode */
+	bool is_two_phase;			/* It prepares a transaction, or ends a prepared one. */
+	bool is_relaxed;			/* It was admitted without a lenient rule. */
+	bool changes_defaults;		/* It has changed the settings of a role or a database. */
 	bool synchronous_raised;
 	int synchronous_saved;
 	bool cancel_blocked;
@@ -255,13 +259,19 @@ admit(void)
 	current.remote = has_client();
 	if (current.remote)
 		ha_acknowledge_withhold();
+
+	/* The end of a prepared transaction has no number by which it could be marked as relaxed. */
+	ha_gate_relaxes = !keeps_records && !current.is_two_phase && ha_relaxed_is_asked();
 	if (!enter(&view))
 	{
+		ha_gate_relaxes = false;
+
 		/* It commits all the same, and is acknowledged only when the lease and the standbys are there then. */
 		ForceSyncCommit(); /* R35, whatever the mode will be */
 		return;
 	}
 	current.admitted = true;
+	current.is_relaxed = view.is_relaxed;
 	current.permit = ha_gate_permit(&view);
 	if (!keeps_records)
 		harden(&view.gate);
@@ -341,6 +351,8 @@ before_commit(void)
 		admit();
 	if (is_internal() && TransactionIdIsValid(GetTopTransactionIdIfAny()))
 		mark_internal_commit();
+	else if (current.is_relaxed && current.wrote && TransactionIdIsValid(GetTopTransactionIdIfAny()))
+		ha_relaxed_mark_commit();
 }
 
 /* ---- After the record is flushed: nothing may be thrown from here on ---- */
@@ -428,6 +440,7 @@ forget(void)
 	if (current.reloaded)
 		ConfigReloadPending = true;
 	ha_writes_reliance = HA_RELIES_NOT;
+	ha_gate_relaxes = false;
 	memset(&current, 0, sizeof(current));
 }
 
@@ -440,11 +453,14 @@ on_transaction(XactEvent event, void *arg)
 	{
 		case XACT_EVENT_PRE_COMMIT:
 		case XACT_EVENT_PRE_PREPARE:
+			current.is_two_phase |= event == XACT_EVENT_PRE_PREPARE;
 			before_commit();
 			break;
 		case XACT_EVENT_COMMIT:
 		case XACT_EVENT_PREPARE:
 			after_commit(event == XACT_EVENT_PREPARE);
+			if (current.changes_defaults)
+				ha_relaxed_note_changed_defaults();
 			forget();
 			break;
 		case XACT_EVENT_ABORT:
@@ -472,6 +488,7 @@ static void
 before_statement(Node *statement)
 {
 	ha_writes_look_at(statement);
+	current.changes_defaults |= ha_relaxed_may_change_defaults(statement);
 	/* There PostgreSQL refuses what can't be rolled back, and the transaction could go on after the error. */
 	if (IsTransactionBlock() || IsSubTransaction())
 		return;
@@ -479,6 +496,7 @@ before_statement(Node *statement)
 	{
 		/* PostgreSQL asks later, and recovery may have ended by then. */
 		PreventCommandDuringRecovery(CreateCommandName(statement));
+		current.is_two_phase = true;
 		admit();
 		current.finishes = true;
 	}

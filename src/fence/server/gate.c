@@ -177,10 +177,21 @@ ha_gate_wal_end(void)
 
 /* ---- Judging: any process ---- */
 
+bool ha_gate_relaxes = false;
+
 bool
 ha_gate_read(HaGateView *view)
 {
-	return ha_box_read(&ha_fence_shmem->gate_box, ha_fence_shmem->gate, view, sizeof(*view));
+	if (!ha_box_read(&ha_fence_shmem->gate_box, ha_fence_shmem->gate, view, sizeof(*view)))
+		return false;
+	for (uint32 i = 0; ha_gate_relaxes && i < view->gate.rule_count; i++)
+	{
+		if (!view->gate.rule[i].is_lenient)
+			continue;
+		view->gate.rule[i] = (HaSyncRule){.sync = false};
+		view->is_relaxed = true;
+	}
+	return true;
 }
 
 HaVerdictOfGate

@@ -63,6 +63,9 @@ typedef enum HaVerdictOfGate
 	HA_GATE_CLOSED	  /* not the leader, or not open */
 } HaVerdictOfGate;
 
+/* While this is set, this process sees each lenient rule as an asynchronous one (R62). */
+extern bool ha_gate_relaxes;
+
 /* The gate alone; false when there is none yet. */
 extern bool ha_gate_read(HaGateView *view);
 

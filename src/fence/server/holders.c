@@ -239,9 +239,13 @@ bool
 ha_holders_await_own_flush(const HaNode *node, HaLsn lsn)
 {
 	const HaGate *gate = &node->gate;
+	bool binds_more;
 
-	return (node->role == HA_ROLE_LEADER || node->role == HA_ROLE_TRANSFERRING) && gate->rule_count == 2 &&
-		!gate->rule[0].sync && gate->rule[1].sync && GetFlushRecPtr(NULL) < lsn;
+	if ((node->role != HA_ROLE_LEADER && node->role != HA_ROLE_TRANSFERRING) || gate->rule_count != 2)
+		return false;
+	binds_more = (!gate->rule[0].sync && gate->rule[1].sync) ||
+		(gate->rule[0].is_lenient && ha_sync_binds_all(&gate->rule[1]));
+	return binds_more && GetFlushRecPtr(NULL) < lsn;
 }
 
 void

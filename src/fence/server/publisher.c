@@ -63,17 +63,28 @@ held_ms(const FlushPosition *position)
 	return (long) ((ha_clock_boot_us() - position->since_us) / HA_US_PER_MS);
 }
 
+/* A commit that a rule binds has waited for the standbys already. Under a lenient rule, the worker's have not. */
+static bool
+is_under_rule(const HaGateView *view, HaLsn lsn)
+{
+	const HaGate *gate = &view->gate;
+
+	if (gate->rule_count == 0 || !gate->rule[0].sync || !gate->rule[gate->rule_count - 1].sync)
+		return false;
+	if (!gate->rule[0].is_lenient && !gate->rule[gate->rule_count - 1].is_lenient)
+		return true;
+	return ha_holders_satisfy(view, lsn);
+}
+
 static bool
 may_confirm(const HaGateView *view, const FlushPosition *position)
 {
 	static bool warned = false;
-	const HaGate *gate = &view->gate;
 	uint64 required = pg_atomic_read_u64(&ha_fence_shmem->required_lsn);
 	bool bounded = required != 0 && required != PG_UINT64_MAX;
 
-	/* A synchronous commit has waited for the standbys already. */
-	if ((gate->rule_count > 0 && gate->rule[0].sync && gate->rule[gate->rule_count - 1].sync) ||
-		(bounded && required >= position->local) || ha_holders_all_successors(view, position->local))
+	if (is_under_rule(view, position->local) || (bounded && required >= position->local) ||
+		ha_holders_all_successors(view, position->local))
 	{
 		warned = false;
 		return true;

@@ -13,6 +13,7 @@ typedef struct HaGateView
 	HaId self;
 	uint64_t generation; /* grows with each gate that must drain, over restarts of the ha worker too */
 	HaUs lease_until_us; /* not published: what ha_gate_look() found, 0 = no lease, or one without an end */
+	bool is_relaxed;	 /* This is not published either: a lenient rule was left out for this commit (relaxed.h). */
 } HaGateView;
 
 /*
@@ -75,6 +76,11 @@ typedef struct HaFenceShmem
 	/* Counters for the views. */
 	pg_atomic_uint64 refused;		 /* commits refused before they were written */
 	pg_atomic_uint64 unacknowledged; /* connections closed after the commit, without an acknowledgement */
+
+	/* These tell whether sessions relax their commits (relaxed.h). */
+	pg_atomic_uint64 relaxed_us;	  /* BOOTTIME of such a commit, to a second; 0 means none. */
+	pg_atomic_uint32 default_changes; /* So many transactions have changed the settings of roles or databases. */
+	pg_atomic_uint32 defaults_wait;	  /* 1 means that all defaults were read, and that none relaxes commits. */
 
 	char pad[PG_CACHE_LINE_SIZE];
 

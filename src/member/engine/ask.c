@@ -39,6 +39,15 @@ ask_server(HaEngine *engine, const HaRequest *request, uint64_t number)
 	ha_answer_give(engine, number, answer, 0);
 }
 
+/* A member of the last release cannot store the automatic mode, and would be locked out. */
+static bool
+needs_upgrade(const HaEngine *engine, HaLink link, const HaRequest *request)
+{
+	bool joins_auto = request->kind == HA_REQUEST_ADD_MEMBER && engine->node.hard.config.is_auto;
+
+	return (request->is_auto || joins_auto) && ha_peers_have_last_release(engine->peers, link);
+}
+
 void
 ha_ask_decide(HaEngine *engine, const HaRequest *numbered, HaAnswer refusal)
 {
@@ -81,6 +90,11 @@ ha_ask_request(HaEngine *engine, HaLink link, const HaRequest *request)
 	if (request->kind == HA_REQUEST_FORCE && link != 0 && !ha_peers_is_local(engine->peers, link))
 	{
 		ha_answer_give(engine, numbered.number, HA_ANSWER_INVALID, 0);
+		return;
+	}
+	if (needs_upgrade(engine, link, request))
+	{
+		ha_answer_give(engine, numbered.number, HA_ANSWER_TOO_OLD, 0);
 		return;
 	}
 	if (request->kind >= HA_REQUEST_RESTART && request->kind <= HA_REQUEST_PARTITION)

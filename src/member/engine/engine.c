@@ -114,6 +114,7 @@ ha_engine_open(const HaEngineOptions *options, const HaWorld *world, char *error
 	ha_bound_file_open(&engine->bound_file, options->state_directory, &engine->node.hard.incarnation);
 	engine->node.bound = engine->bound_file.slot.bound;
 	engine->node.left_early = engine->bound_file.slot.left_early;
+	engine->node.synchronous_term = engine->bound_file.slot.synchronous_term;
 	return engine;
 }
 
@@ -163,7 +164,7 @@ serve_gossip(HaEngine *engine, HaUs now_us)
 static void
 store_bound(HaEngine *engine)
 {
-	ha_bound_file_update(&engine->bound_file, &engine->node.bound, engine->node.left_early);
+	ha_bound_file_update(&engine->bound_file, &engine->node);
 	if (engine->bound_file.error == engine->bound_error)
 		return;
 	engine->bound_error = engine->bound_file.error;
@@ -230,7 +231,7 @@ ha_engine_flush(HaEngine *engine, HaUs limit_us)
 void
 ha_engine_flush_bound(HaEngine *engine)
 {
-	ha_bound_file_flush(&engine->bound_file, &engine->node.bound, engine->node.left_early);
+	ha_bound_file_flush(&engine->bound_file, &engine->node);
 }
 
 /* ---- Asking ---- */

@@ -7,6 +7,10 @@
 
 static const uint8_t magic[8] = {'p', 'g', 'H', 'A', 's', 't', 'a', 't'};
 
+/* All formats have the same layout. A state gets the lowest one whose readers know all its values. */
+#define FORMAT_FIRST 1
+#define FORMAT_WITH_VOTES 2 /* A member has no vote, or etcd has one. */
+
 #define OFFSET_FORMAT 8
 #define OFFSET_PAYLOAD 56
 #define OFFSET_CRC (HA_RECORD_SIZE - 4)
@@ -42,9 +46,15 @@ config_held(const HaConfig *config)
 static uint32_t
 format_of(const HaHard *hard)
 {
-	return config_held(&hard->config) && (ha_config_no_vote(&hard->config) | ha_config_arbiter(&hard->config)) != 0 ?
-		HA_RECORD_FORMAT :
-		1;
+	const HaConfig *config = &hard->config;
+
+	if (!config_held(config))
+		return FORMAT_FIRST;
+	if (ha_config_needs_auto(config))
+		return HA_RECORD_FORMAT;
+	if ((ha_config_no_vote(config) | ha_config_arbiter(config)) != 0)
+		return FORMAT_WITH_VOTES;
+	return FORMAT_FIRST;
 }
 
 bool
@@ -156,7 +166,8 @@ check_frame(const uint8_t slot[HA_RECORD_SIZE])
 		return HA_RECORD_TORN;
 	switch (ha_get_u32(&format))
 	{
-		case 1:
+		case FORMAT_FIRST:
+		case FORMAT_WITH_VOTES:
 		case HA_RECORD_FORMAT:
 			return HA_RECORD_OK;
 		case 0:

@@ -21,7 +21,7 @@
 #include "consensus/pure/node.h"
 
 #define HA_RECORD_SIZE 8192
-#define HA_RECORD_FORMAT 2 /* the layout of 1, with a member without a vote or etcd; readers check that */
+#define HA_RECORD_FORMAT 3 /* The configuration has the automatic mode. */
 #define HA_BINDING_SIZE 32
 
 typedef struct HaBinding

@@ -356,9 +356,6 @@ is_wanted(const HaOutbox *outbox, HaEventLog log, const HaClusterEvent *event, H
 	/* "Running without it" would be untrue. */
 	if (event->kind == HA_CLUSTER_EVENT_DOWN && !ha_role_leads(status->role) && !is_led(status))
 		return false;
-	if (event->kind == HA_CLUSTER_EVENT_DISCARDED &&
-		ha_cluster_event_was_synchronous(log, status->has_config ? &status->config : NULL, event->record))
-		return false;
 	/* It has come back and gone again, and the channel has heard of neither. */
 	if (event->kind == HA_CLUSTER_EVENT_DOWN && !outbox->no_ends && ha_cluster_event_is_open(log, event))
 		return false;

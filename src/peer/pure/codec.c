@@ -5,6 +5,9 @@
  */
 #include "peer/pure/codec.h"
 
+/* This bit in a number of standbys says that the automatic mode has chosen it. */
+#define K_IS_AUTO UINT32_C(0x10000)
+
 /* ---- Numbers and bytes ---- */
 
 /* Room for `count` more bytes, NULL (and bad) when there is none. */
@@ -351,11 +354,31 @@ ha_get_history(HaReader *reader, HaHistory *history)
 		memset(history, 0, sizeof(*history));
 }
 
+/* Protocol 3 has no automatic mode. Its commands are shown the numbers that this mode has chosen. */
+void
+ha_put_standbys(HaWriter *writer, uint32_t k, bool is_auto)
+{
+	if (is_auto && !ha_is_protocol_3(writer->version))
+		k |= K_IS_AUTO;
+	ha_put_u32(writer, k);
+}
+
+uint32_t
+ha_get_standbys(HaReader *reader, bool *is_auto)
+{
+	uint32_t number = ha_get_u32(reader);
+	uint32_t k = number & ~K_IS_AUTO;
+
+	*is_auto = (number & K_IS_AUTO) != 0;
+	reader->bad |= k > HA_MEMBERS_MAX || (*is_auto && ha_is_protocol_3(reader->version));
+	return k;
+}
+
 static void
 put_rule(HaWriter *writer, const HaSyncRule *rule)
 {
 	ha_put_bool(writer, rule->sync);
-	ha_put_u32(writer, rule->k);
+	ha_put_standbys(writer, rule->k, rule->is_lenient);
 	ha_put_u32(writer, rule->sync_set);
 }
 
@@ -363,7 +386,7 @@ static void
 get_rule(HaReader *reader, HaSyncRule *rule)
 {
 	rule->sync = ha_get_bool(reader);
-	rule->k = ha_get_u32(reader);
+	rule->k = ha_get_standbys(reader, &rule->is_lenient);
 	rule->sync_set = ha_get_u32(reader);
 }
 
@@ -383,7 +406,7 @@ ha_put_config(HaWriter *writer, const HaConfig *config)
 	ha_put_u32(writer, config->voters);
 	ha_put_u32(writer, config->voters_previous);
 	put_rule(writer, &config->rule);
-	ha_put_u32(writer, config->k_wanted);
+	ha_put_standbys(writer, config->k_wanted, config->is_auto);
 	ha_put_u32(writer, config->k_min);
 	ha_put_bool(writer, config->paused);
 	ha_put_history(writer, &config->history);
@@ -404,7 +427,7 @@ ha_get_config(HaReader *reader, HaConfig *config)
 	config->voters = ha_get_u32(reader);
 	config->voters_previous = ha_get_u32(reader);
 	get_rule(reader, &config->rule);
-	config->k_wanted = ha_get_u32(reader);
+	config->k_wanted = ha_get_standbys(reader, &config->is_auto);
 	config->k_min = ha_get_u32(reader);
 	config->paused = ha_get_bool(reader);
 	ha_get_history(reader, &config->history);

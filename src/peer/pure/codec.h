@@ -36,7 +36,7 @@ typedef struct HaReader
 	uint16_t version; /* as in HaWriter */
 } HaReader;
 
-/* Release 1.3 speaks protocol 3. Protocol 4 appends a field to the status. */
+/* Release 1.3 speaks protocol 3. Protocol 4 has the automatic mode, and more fields in a status and a summary. */
 static inline bool
 ha_is_protocol_3(uint16_t version)
 {
@@ -127,6 +127,10 @@ extern void ha_get_history(HaReader *reader, HaHistory *history);
  */
 extern void ha_put_config(HaWriter *writer, const HaConfig *config);
 extern void ha_get_config(HaReader *reader, HaConfig *config);
+
+/* These code a number of synchronous standbys, and whether it belongs to the automatic mode. */
+extern void ha_put_standbys(HaWriter *writer, uint32_t k, bool is_auto);
+extern uint32_t ha_get_standbys(HaReader *reader, bool *is_auto);
 
 /* No encoding of one is longer; for the sizes of buffers. */
 #define HA_MEMBER_BYTES_MAX (4 + 16 + 4 + 4 + (2 + HA_NAME_SIZE - 1) + 2 * (2 + HA_HOST_SIZE - 1) + 2 + 2)

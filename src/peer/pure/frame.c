@@ -76,8 +76,7 @@ ha_answer_text(HaAnswer answer)
 		case HA_ANSWER_TWO_KEYS:
 			return "a key rotation is not finished: run pg_haops rotate-key, then copy the new key";
 		case HA_ANSWER_TOO_OLD:
-			return "a leader that runs pg_haops 1.3 makes this change only after it has heard from every member: "
-				   "start those that are down";
+			return "a member runs pg_haops 1.3: upgrade all nodes and witnesses, and start those that are down";
 	}
 	return "the response is unknown to this version of pg_haops";
 }
@@ -251,6 +250,8 @@ ha_put_summary(HaWriter *writer, const HaSummary *summary)
 	ha_put_bool(writer, summary->primary);
 	ha_put_u64(writer, summary->missing_bytes);
 	ha_put_u32(writer, summary->unreachable);
+	if (!ha_is_protocol_3(writer->version))
+		ha_put_bool(writer, summary->relaxes);
 }
 
 void
@@ -267,6 +268,8 @@ ha_get_summary(HaReader *reader, HaSummary *summary)
 	reader->bad |= summary->id == 0;
 	summary->missing_bytes = ha_get_u64(reader);
 	summary->unreachable = ha_get_u32(reader);
+	if (!ha_is_protocol_3(reader->version))
+		summary->relaxes = ha_get_bool(reader);
 }
 
 void
@@ -277,6 +280,10 @@ ha_put_message(HaWriter *writer, const HaMessage *message)
 	writer->bad |= type < 1 || type > HA_MESSAGE_TYPE_MAX || (uint32_t) message->refusal >= HA_REFUSAL_COUNT ||
 		message->priority > PRIORITY_MAX || message->election_timeout_ms > HA_ELECTION_TIMEOUT_MS_MAX ||
 		message->summary_count > HA_MEMBERS_MAX;
+
+	/* A member must store the very value that the leader has written. */
+	if (message->config != NULL && ha_config_needs_auto(message->config) && ha_is_protocol_3(writer->version))
+		writer->bad = true;
 	if (writer->bad)
 		return;
 	ha_put_u8(writer, (uint8_t) type);
@@ -367,10 +374,11 @@ ha_put_request(HaWriter *writer, const HaRequest *request)
 {
 	writer->bad |= !request_kind_valid(request->kind) || request->member.priority > PRIORITY_MAX ||
 		request->k_wanted > HA_MEMBERS_MAX || request->k_min > HA_MEMBERS_MAX;
+	writer->bad |= request->is_auto && ha_is_protocol_3(writer->version);
 	ha_put_u8(writer, (uint8_t) request->kind);
 	ha_put_u64(writer, request->number);
 	ha_put_member(writer, &request->member);
-	ha_put_u32(writer, request->k_wanted);
+	ha_put_standbys(writer, request->k_wanted, request->is_auto);
 	ha_put_u32(writer, request->k_min);
 	ha_put_text(writer, request->asker, sizeof(request->asker));
 }
@@ -382,7 +390,7 @@ ha_get_request(HaReader *reader, HaRequest *request)
 	request->kind = (HaRequestKind) ha_get_u8(reader);
 	request->number = ha_get_u64(reader);
 	ha_get_member(reader, &request->member);
-	request->k_wanted = ha_get_u32_max(reader, HA_MEMBERS_MAX);
+	request->k_wanted = ha_get_standbys(reader, &request->is_auto);
 	request->k_min = ha_get_u32_max(reader, HA_MEMBERS_MAX);
 	ha_get_text(reader, request->asker, sizeof(request->asker));
 	reader->bad |= !request_kind_valid(request->kind) || request->member.priority > PRIORITY_MAX;

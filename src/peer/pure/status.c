@@ -213,12 +213,31 @@ ha_status_answerers(const HaStatus *status)
 }
 
 bool
-ha_status_has_rule(const HaStatus *status, uint32_t k_wanted, uint32_t k_min)
+ha_status_has_rule(const HaStatus *status, const HaRequest *request)
 {
 	const HaConfig *config = &status->config;
+	const HaSyncRule *rule = &config->rule;
 
-	return config->k_wanted == k_wanted && config->k_min == k_min && config->rule.sync == (k_wanted > 0) &&
-		config->rule.k >= k_min && ha_version_compare(status->committed, config->version) >= 0;
+	if (config->is_auto != request->is_auto || config->k_min != request->k_min)
+		return false;
+	if (!config->is_auto && config->k_wanted != request->k_wanted)
+		return false;
+	return rule->sync == (config->k_wanted > 0) && rule->is_lenient == (rule->sync && config->is_auto) &&
+		rule->k >= config->k_min && ha_version_compare(status->committed, config->version) >= 0;
+}
+
+bool
+ha_status_is_relaxed(const HaStatus *status)
+{
+	const HaSummary *leader = ha_status_summary(status, status->config.leader);
+
+	return status->config.rule.is_lenient && leader != NULL && leader->relaxes;
+}
+
+bool
+ha_status_is_lossless(const HaStatus *status)
+{
+	return status->config.rule.k > 0 && !ha_status_is_relaxed(status);
 }
 
 bool

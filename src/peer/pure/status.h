@@ -42,13 +42,13 @@ typedef struct HaStatus
 	HaId target; /* of a switchover under way */
 
 	/* What an operator should know besides */
-	bool two_keys;				 /* a change of the cluster's key has begun, and not ended */
-	bool lag_limited;			 /* a leader refuses commits, by pg_haops.async_lag_limit */
-	uint32_t pause_left_s;		 /* until a leader ends the pause by itself; 0 = never, or not known */
-	uint32_t outdated_databases; /* of a leader: where the extension is older than the library */
+	bool two_keys;							   /* a change of the cluster's key has begun, and not ended */
+	bool lag_limited;						   /* a leader refuses commits, by pg_haops.async_lag_limit */
+	uint32_t pause_left_s;					   /* until a leader ends the pause by itself; 0 = never, or not known */
+	uint32_t outdated_databases;			   /* of a leader: where the extension is older than the library */
 	char etcd_problem[HA_STATUS_PROBLEM_SIZE]; /* as this member sees it; empty = none */
-	HaSet incompatible; /* members that answer, but with which this one has no protocol in common; protocol 4 */
-	char raised[HA_NAME_SIZE];		 /* a setting that is higher than configured, for its WAL's sake; empty = none */
+	HaSet incompatible;		   /* members that answer, but with which this one has no protocol in common; protocol 4 */
+	char raised[HA_NAME_SIZE]; /* a setting that is higher than configured, for its WAL's sake; empty = none */
 	char cluster_name[HA_NAME_SIZE]; /* empty = not known */
 
 	/* Its PostgreSQL; state HA_PG_NONE on a witness */
@@ -77,8 +77,14 @@ extern const HaSummary *ha_status_summary(const HaStatus *status, HaId id);
 /* The member that gave this status, and the arbiter if that member can use it: programs do not ask the arbiter. */
 extern HaSet ha_status_answerers(const HaStatus *status);
 
-/* Is the rule that follows from these numbers of synchronous standbys in force, and stored on a majority? */
-extern bool ha_status_has_rule(const HaStatus *status, uint32_t k_wanted, uint32_t k_min);
+/* Is the rule that follows from this HA_REQUEST_SET_SYNC in force, and stored on a majority? */
+extern bool ha_status_has_rule(const HaStatus *status, const HaRequest *request);
+
+/* This is true if the leader lets commits go without a standby, because synchronous_commit says so (R62). */
+extern bool ha_status_is_relaxed(const HaStatus *status);
+
+/* This is true if every commit that the leader acknowledges now has reached a standby. */
+extern bool ha_status_is_lossless(const HaStatus *status);
 
 /* Does the member vote, or not, by a list of voters that is final and stored on a majority? */
 extern bool ha_status_has_vote(const HaStatus *status, HaId id, bool votes);

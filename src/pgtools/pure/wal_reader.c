@@ -103,7 +103,7 @@ fill_table(uint32_t table[8][256])
 static void
 add_crc(HaWalReader *reader, const uint8_t *b, size_t count)
 {
-	uint32_t(*t)[256] = reader->table;
+	uint32_t (*t)[256] = reader->table;
 	uint32_t crc = reader->crc;
 
 	for (; count >= 8; count -= 8, b += 8)
@@ -244,7 +244,7 @@ describe_rows(const HaWalReader *reader, const Header *header, HaWalRecord *reco
 	{
 		rows->count = short_at(reader, at + 2);
 		rows->offsets = header->info & INFO_NEW_PAGE ? NULL : bytes_at(reader, at + 4, 2 * (uint64_t) rows->count);
-		rows->new.offset = header->info &INFO_NEW_PAGE ? 1 : short_at(reader, at + 4);
+		rows->new.offset = header->info & INFO_NEW_PAGE ? 1 : short_at(reader, at + 4);
 	}
 	else if (operation == INFO_INSERT)
 		rows->new.offset = short_at(reader, at);
@@ -311,6 +311,8 @@ describe_own(HaWalReader *reader, HaWalRecord *record)
 	}
 	else if (strcmp(head, HA_WAL_INTERNAL_TEXT) == 0)
 		record->kind = HA_WAL_INTERNAL;
+	else if (strcmp(head, HA_WAL_RELAXED_TEXT) == 0)
+		record->kind = HA_WAL_RELAXED;
 	else if (strcmp(head, HA_LEDGER_RECORD_HEAD) == 0 || strcmp(head, HA_SAVED_RECORD_HEAD) == 0)
 	{
 		record->kind = strcmp(head, HA_LEDGER_RECORD_HEAD) == 0 ? HA_WAL_SETTINGS : HA_WAL_SAVED_CONFIG;

@@ -19,6 +19,9 @@
 /* The content of an XLOG_NOOP record that precedes a commit which no client asked for, in the same transaction. */
 #define HA_WAL_INTERNAL_TEXT "pg_haops internal"
 
+/* This record precedes a user's commit that waits for no standby, although the rule is synchronous (R62). */
+#define HA_WAL_RELAXED_TEXT "pg_haops relaxed"
+
 /* The head of an XLOG_NOOP record that names a table which its transaction has dropped or truncated. */
 #define HA_WAL_TABLE_DROP_HEAD "pg_haops drop 1"
 
@@ -79,6 +82,7 @@ typedef enum HaWalKind
 	HA_WAL_OTHER,
 	HA_WAL_COMMIT,
 	HA_WAL_INTERNAL,	 /* see HA_WAL_INTERNAL_TEXT */
+	HA_WAL_RELAXED,		 /* see HA_WAL_RELAXED_TEXT */
 	HA_WAL_SETTINGS,	 /* the name is the text of HA_LEDGER_FILE */
 	HA_WAL_SAVED_CONFIG, /* The name is a piece for ha_saved_add_piece(). */
 	HA_WAL_RESTORE_POINT,

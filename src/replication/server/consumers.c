@@ -11,12 +11,15 @@
 #include "libpq/libpq.h"
 #include "port/pg_bswap.h"
 #include "replication/decode.h"
+#include "replication/syncrep.h"
 #include "replication/walsender.h"
+#include "replication/walsender_private.h"
 #include "fence/server/acknowledge.h"
 #include "fence/server/gate.h"
 #include "fence/server/holders.h"
 #include "fence/server/shmem.h"
 #include "replication/server/slot_record.h"
+#include "utils/timestamp.h"
 
 #define POLL_MS_MAX 16
 #define SUCCESSOR_WAIT_MS 2000 /* by then a switchover has succeeded or was taken back (transfer.c) */
@@ -179,10 +182,28 @@ ha_consumers_begin_physical(void)
 	intercept(put_when_safe);
 }
 
+/*
+ * PostgreSQL judges the waiting commits only when a standby reports. After the rule has asked for fewer standbys, those
+ * that have all WAL report only seconds later. The sender's loop comes here after it has read the new rule.
+ */
+static int
+release_and_flush(void)
+{
+	static TimestampTz reloaded_at = 0;
+
+	if (reloaded_at != PgReloadTime && MyWalSnd != NULL)
+	{
+		reloaded_at = PgReloadTime;
+		SyncRepReleaseWaiters();
+	}
+	return usual->flush_if_writable();
+}
+
 static void
 begin_member(void)
 {
 	intercept(put_after_successor);
+	waiting.flush_if_writable = release_and_flush;
 }
 
 /* ---- Without the lease ---- */

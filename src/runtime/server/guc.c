@@ -196,7 +196,7 @@ static void
 define_limits(void)
 {
 	DefineCustomIntVariable("pg_haops.async_lag_limit",
-							"Asynchronous mode: how much WAL the best standby may lack when a commit is acknowledged.",
+							"How much WAL the best standby may lack when an asynchronous commit is acknowledged.",
 							"Limits the WAL that a failover can lose. Beyond it, commits wait and are then refused. "
 							"Zero means no limit.",
 							&ha_guc_async_lag_limit_kb, 0, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_KB, check_lag_limit, NULL,

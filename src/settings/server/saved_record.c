@@ -20,6 +20,7 @@
 #include "settings/server/protection.h"
 #include "settings/server/shown.h"
 #include "utils/builtins.h"
+#include "status/pure/members.h"
 
 #define LOCALES_FILE "locales"
 #define LIST_BYTES_MAX 3000
@@ -138,8 +139,8 @@ add_cluster(StringInfo text, const HaStatus *status)
 	char id[2 * sizeof(status->cluster.byte) + 1] = "";
 
 	hex_encode((const char *) status->cluster.byte, sizeof(status->cluster.byte), id);
-	appendStringInfo(text, "%s\nid = '%s'\nsync = '%u'\nat_least = '%u'\n", ha_saved_headings[HA_SAVED_CLUSTER], id,
-					 config->k_wanted, config->k_min);
+	appendStringInfo(text, "%s\nid = '%s'\nsync = '%s'\nat_least = '%u'\n", ha_saved_headings[HA_SAVED_CLUSTER], id,
+					 ha_members_sync_word(config).text, config->k_min);
 	ha_configuration_add_setting(text, "leader", ha_config_member(config, status->id)->name);
 	ha_configuration_add_setting(text, "account", own_account());
 	ha_configuration_add_setting(text, "places", ha_shown_places());

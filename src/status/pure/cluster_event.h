@@ -119,13 +119,6 @@ extern bool ha_cluster_event_concerns_all(const HaClusterEvent *event);
 /* Has the member of this opening given up its last term because it was stuck, and not been restarted since? */
 extern bool ha_cluster_event_follows_stall(HaEventLog log, const HaEventRecord *opening);
 
-/*
- * Was no commit acknowledged before another member had it, when the discarded WAL was written? Then the rewind has cost
- * no client anything. The mode may have been changed since: the changes on both sides of the election say what it was.
- * `config` is the present one, NULL = none.
- */
-extern bool ha_cluster_event_was_synchronous(HaEventLog log, const HaConfig *config, const HaEventRecord *rewind);
-
 /* Was the member's last word about the leader of `term` that it is gone? Then that one has not handed over to it. */
 extern bool ha_cluster_event_lost_leader(HaEventLog log, HaTerm term, HaId member);
 

@@ -176,7 +176,7 @@ ha_diagnose_opening(const HaStatus *status, HaLanguage language)
 	for (const HaSummary *standby = status->summary; standby < status->summary + status->summary_count; standby++)
 		if (standby->blocks == HA_BLOCK_NO_WAL && standby->seen_ms <= status->election_timeout_ms)
 			return PROBLEM(&c, STANDBY_WITHOUT_WAL, leader, name_of(&c, standby->id));
-	return PROBLEM(&c, LACKS_STANDBYS, leader, HA_ARG_INT(status->config.k_wanted));
+	return PROBLEM(&c, LACKS_STANDBYS, leader, HA_ARG_INT(ha_config_sync_mode(&status->config)));
 }
 
 static void
@@ -281,7 +281,7 @@ check_missing_leader(const Context *c, const HaMember *last)
 	else if (!answers && is_heard_only(c->status)) /* S97; stopping it is safe only if the others have all commits */
 		add(c,
 			PROBLEM(c, LEADER_UNREACHABLE, last->name, last->peer_host,
-					(synchronous ? stop_it : may_write)[c->language]));
+					(ha_status_is_lossless(c->status) ? stop_it : may_write)[c->language]));
 	else if (!answers && ha_config_manual(config))
 		add(c, PROBLEM(c, MANUAL_LEADER_DOWN, last->name));
 	else if ((c->heard & ha_config_wanted_voters(config)) == 0)
@@ -341,7 +341,9 @@ check_recovery(const Context *c)
 			size_t length = strlen(kinds[i].beginning);
 
 			if (strncmp(item, kinds[i].beginning, length) == 0)
-				add(c, make_problem(c, kinds[i].code, (HaArgs){item + length, HA_ARG_INT(c->status->config.k_wanted)}));
+				add(c,
+					make_problem(c, kinds[i].code,
+								 (HaArgs){item + length, ha_members_sync_word(&c->status->config).text}));
 		}
 	}
 }

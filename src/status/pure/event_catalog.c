@@ -253,6 +253,8 @@ ha_event_of_request(const HaRequest *request, const char *member_name)
 
 	if (code == HA_EV_ASK_VOTE && (request->member.flags & HA_MEMBER_NO_VOTE))
 		code = HA_EV_ASK_NO_VOTE;
+	if (code == HA_EV_ASK_SYNC && request->is_auto)
+		code = HA_EV_ASK_SYNC_AUTO;
 	if (code == HA_EV_ASK_SWITCHOVER && member_name[0] == '\0')
 		code = HA_EV_ASK_SWITCHOVER_ANY;
 	return HA_EVENT(code != HA_EV_UNKNOWN ? code : HA_EV_ASK_UNKNOWN, request->asker, member_name,

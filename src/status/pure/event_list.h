@@ -578,6 +578,8 @@
 	  "streaming from the leader, because the upstream $1 cannot be reached, or does not stream from the leader", \
 	  "上游 %1 无法连接，或其自身未直接从主库接收 WAL，因此改从主库接收") \
 	X(CLONE_FROM_FAILED, HA_EVENT_KIND_SERVER, WARNING, "a member was copied, because pg_haops.clone_from failed: %1", \
-	  "无法使用 pg_haops.clone_from，已改从成员复制：%1")
+	  "无法使用 pg_haops.clone_from，已改从成员复制：%1") \
+	X(ASK_SYNC_AUTO, HA_EVENT_KIND_REQUEST, INFO, "synchronous mode set to auto (minimum #5)|, requested by %1", \
+	  "将同步模式设为 auto（最少 %5）|，发起方：%1")
 
 #endif

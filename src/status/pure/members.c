@@ -365,3 +365,13 @@ ha_members_label(const HaConfig *config, HaId id, char *name, size_t size)
 	else
 		snprintf(name, size, "member %" PRIu32, id);
 }
+
+HaSyncWord
+ha_members_sync_word(const HaConfig *config)
+{
+	HaSyncWord word = {HA_SYNC_AUTO_WORD};
+
+	if (!config->is_auto)
+		snprintf(word.text, sizeof(word.text), "%u", config->k_wanted);
+	return word;
+}

@@ -118,4 +118,14 @@ extern HaEventText ha_members_etcd_problem(HaEventLog log, HaId id);
 /* Has a leader found another server at this member's address, and not seen it go? */
 extern bool ha_members_has_other_server(HaEventLog log, HaId id);
 
+#define HA_SYNC_AUTO_WORD "auto"
+
+typedef struct HaSyncWord
+{
+	char text[12];
+} HaSyncWord;
+
+/* This function returns the word with which `pg_haops sync` asks for the present mode again. */
+extern HaSyncWord ha_members_sync_word(const HaConfig *config);
+
 #endif

@@ -181,9 +181,8 @@ const HaTranslation ha_translations_common[] = {
 	 "主库的配置文件有错误：其服务器将无法再次启动"},
 	{"a key rotation is not finished: run pg_haops rotate-key, then copy the new key",
 	 "密钥轮换尚未完成：请执行 pg_haops rotate-key，然后复制新密钥"},
-	{"a leader that runs pg_haops 1.3 makes this change only after it has heard from every member: start those that are"
-	 " down",
-	 "运行 pg_haops 1.3 的主库要在收到所有成员的消息后才执行此变更：请启动已停止的成员"},
+	{"a member runs pg_haops 1.3: upgrade all nodes and witnesses, and start those that are down",
+	 "有成员还在运行 pg_haops 1.3：请升级所有数据节点和见证节点，并启动已停止的成员"},
 	{"the response is unknown to this version of pg_haops", "当前版本的 pg_haops 无法识别该响应"},
 
 	/* These are the rules that the event of an internal error names. */

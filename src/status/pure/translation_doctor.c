@@ -22,6 +22,8 @@ const HaTranslation ha_translations_doctor[] = {
 	{"%s leads, lease %s", "主库为 %1，租约剩余 %2"},
 	{"asynchronous", "异步复制"},
 	{"no synchronous standby: commits do not wait for replication", "没有同步备库：提交不等待复制"},
+	{"commits with synchronous_commit = off or local do not wait, and a failover can lose them",
+	 "synchronous_commit 为 off 或 local 的提交不等待备库，故障切换时可能丢失"},
 	{"commits wait for %u of %d standby", "提交等待 %2 个备库中的 %1 个"},
 	{"commits wait for %u of %d standbys", "提交等待 %2 个备库中的 %1 个"},
 	{"%s: %s; run pg_haops resume to end the pause", "%1：%2；运行 pg_haops resume 可恢复自动切换"},

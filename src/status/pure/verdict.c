@@ -124,7 +124,7 @@ ha_verdict(const HaStatus *status, HaVerdictFacts facts)
 	verdict.leader = leader.id;
 	verdict.readiness = ha_readiness(&leader, NULL);
 	verdict.heirs = verdict.readiness == HA_READINESS_READY ? ha_readiness_heirs(&leader) : 0;
-	verdict.lossless = verdict.heirs != 0 && config->rule.sync && config->rule.k > 0;
+	verdict.lossless = verdict.heirs != 0 && ha_status_is_lossless(&leader);
 	for (uint32_t i = 0; i < config->member_count; i++)
 		verdict.unwell |= ha_members_row(&leader, &config->member[i]).well ? 0 : ha_set_of(config->member[i].id);
 	verdict.unwell &= verdict.heard;

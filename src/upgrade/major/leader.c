@@ -22,6 +22,7 @@
 #include "member/watermark.h"
 #include "pgtools/member_query.h"
 #include "pooler/hold.h"
+#include "status/pure/members.h"
 
 #define POLL_US (20 * HA_US_PER_MS)
 #define OWN_ELECTION_US (3 * HA_SECOND_US)
@@ -65,8 +66,8 @@ check_members(HaMajor *major, HaFault *fault)
 	return config->k_min == 0 ||
 		ha_fault(
 			   fault,
-			   ha_path("run \"pg_haops sync %u --at-least 0\", and restore the minimum when the standbys are upgraded",
-					   config->k_wanted)
+			   ha_path("run \"pg_haops sync %s --at-least 0\", and restore the minimum when the standbys are upgraded",
+					   ha_members_sync_word(config).text)
 				   .text,
 			   "commits require a synchronous standby, but the upgraded leader has none until one is copied");
 }

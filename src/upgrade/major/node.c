@@ -192,7 +192,7 @@ ha_major_tell_rest(HaMajor *major)
 	if (following == 0)
 		printf("there is no failover%s until a standby has PostgreSQL %d\n",
 			   config->k_wanted > 0 ? ", and commits are not synchronous," : "", major->version);
-	else if ((uint32_t) following < config->k_wanted)
+	else if ((uint32_t) following < config->k_wanted && !config->is_auto)
 		printf("commits wait for only %d of the %u standbys that you asked for\n", following, config->k_wanted);
 	if (left > 1 || ways_back == 0)
 		printf("next, on %s: pg_haops upgrade --major %s\n", left > 1 ? "one of these nodes at a time" : "that node",

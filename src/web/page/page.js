@@ -131,7 +131,7 @@ function show() {
 				{ key: 'foot' },
 				h('span', null, W.seenFrom(clean(now.by))),
 				c.term ? h('span', null, W.term(c.term)) : '',
-				now.members.length > 1 && !now.standalone ? h('span', null, c.sync_k ? W.sync(c.sync_k) : W.async) : '',
+				now.members.length > 1 && !now.standalone ? h('span', null, c.sync_k ? W.sync(c.sync_k, c.relaxed) : W.async) : '',
 				h('span', null, `pg_haops ${clean(c.version || '')}`),
 				now.sampled_ms > 20000 ? h('span', null, W.sampled(span(now.sampled_ms))) : '',
 			),

@@ -387,7 +387,9 @@ const WORDS = {
 		seenFrom: m => `Seen from ${m}`,
 		term: n => `term ${n}`,
 		now: 'now',
-		sync: k => `synchronous: ${k === 1 ? '1 standby confirms' : `${k} standbys confirm`} each commit`,
+		sync: (k, relaxed) =>
+			`synchronous: ${k === 1 ? '1 standby confirms' : `${k} standbys confirm`} each commit` +
+			(relaxed ? ', except with synchronous_commit off or local' : ''),
 		async: 'asynchronous replication',
 	},
 	zh: {
@@ -743,7 +745,8 @@ const WORDS = {
 		seenFrom: m => `由 ${m} 提供`,
 		term: n => `任期 ${n}`,
 		now: '现在',
-		sync: k => `同步复制，每次提交由 ${k} 个备库确认`,
+		sync: (k, relaxed) =>
+			`同步复制，每次提交由 ${k} 个备库确认` + (relaxed ? '（synchronous_commit 为 off 或 local 的除外）' : ''),
 		async: '异步复制',
 	},
 };

@@ -26,7 +26,7 @@ sub all_well { return pg_haops('status', '--wait', 60, '--data', $cluster->data(
 
 my ($status, $out, $err) = all_well();
 is($status, 0, 'status: all is well') or diag "$out$err";
-like($out, qr/n1 leads, lease \d+ ms; asynchronous/, 'status: names the leader and the mode');
+like($out, qr/n1 leads, lease \d+ ms; commits wait for 1 of 1 standby/, 'status: names the leader and the mode');
 like($out, qr/^ready: .*; n2 would take over$/m, 'status: who would take over');
 
 my $view = status_of('n2');

@@ -12,14 +12,14 @@ sub data { my ($self, $name) = @_; return "$self->{dir}/it's \"the\"  place\\of 
 
 sub create
 {
-	my ($self) = @_;
+	my ($self, $sync) = @_;
 	my $node = $self->add_node('n1');
 
 	local $ENV{HAOPS_OWN_INITDB} = 1;
 	$self->run_ok('initdb', '-D', $self->data('n1'), '-A', 'trust', '-U', 'postgres', '--no-sync', '-k');
 	$self->run_ok('pg_resetwal', '-D', $self->data('n1'), '-l', '000007CF0000000000000010');
 	$self->run_ok('pg_haops', 'create', '--data', $self->data('n1'), '--name', 'n1', '--cluster', 'story',
-		'--address', $self->place('n1', 'port'), '--peer', $self->place('n1', 'peer'));
+		'--address', $self->place('n1', 'port'), '--peer', $self->place('n1', 'peer'), '--sync', $sync);
 	$self->settle_conf($node);
 	$self->start('n1');
 	$self->until_true(sub { $self->leader eq 'n1' }, 'n1 leads');
@@ -28,7 +28,7 @@ sub create
 
 package main;
 
-my $cluster = HaOdd->new(nodes => 2, witnesses => 1);
+my $cluster = HaOdd->new(nodes => 2, witnesses => 1, sync => 0);
 $cluster->until_streaming('n2', 'n1');
 $cluster->sql('n1', "CREATE TABLE t AS SELECT 1 AS i");
 like($cluster->sql('n1', "SELECT substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)"), qr/^000007D\d$/,

@@ -4,7 +4,7 @@ use warnings;
 use Test::More;
 use HaAlerts;
 
-my $story = HaAlerts->new(nodes => 2, witnesses => 1, channels => { feishu => 'feishu' });
+my $story = HaAlerts->new(nodes => 2, witnesses => 1, sync => 0, channels => { feishu => 'feishu' });
 my $cluster = $story->cluster;
 
 sub told { return join '', ($cluster->run('pg_haops', @_, '--data', $cluster->data('n2')))[ 1, 2 ] }

@@ -5,7 +5,7 @@ use warnings;
 use HaOps;
 use Test::More;
 
-my $cluster = HaOps->new(nodes => 2, witnesses => 1,
+my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 0,
 	options => join "\n", map { "pg_haops.${_}_interval = 1s" } qw(health settings indexes));
 my ($old, $new) = qw(n1 n2);
 

@@ -5,7 +5,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 3,
+my $cluster = HaOps->new(nodes => 3, sync => 0,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\npg_haops.fence_wait = 100ms\n"
 	  . "archive_mode = on\narchive_command = 'exec tail -f /dev/null'");
 my $leader = $cluster->until_writable;

@@ -5,7 +5,7 @@ use Test::More;
 use HaOps;
 
 # The bound on the age of lost commits is long, so that it cannot be what protects them.
-my $cluster = HaOps->new(nodes => 2, witnesses => 1, options => "pg_haops.election_timeout = 1s\n"
+my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 0, options => "pg_haops.election_timeout = 1s\n"
 	  . "pg_haops.heartbeat_interval = 100ms\npg_haops.max_failover_loss = 1h\nwal_writer_delay = 10s");
 my $rows = 0;
 

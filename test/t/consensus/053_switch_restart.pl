@@ -18,7 +18,7 @@ package Apart
 	sub inside { my ($self, $name, @command) = @_; return ($net->inside($name), @command) }
 }
 
-my $cluster = Apart->new(nodes => 2, witnesses => 1, options => 'pg_haops.heartbeat_interval = 100ms');
+my $cluster = Apart->new(nodes => 2, witnesses => 1, sync => 0, options => 'pg_haops.heartbeat_interval = 100ms');
 
 sub reaches_witness { return $cluster->run_ok($net->inside('n2'), qw(ss -Htn state established dst), $net->{ip}{w1}) }
 

@@ -8,7 +8,7 @@ use HaWriter;
 my $hindrance = HaNet::own();
 plan skip_all => "no network namespaces: $hindrance" if $hindrance;
 
-my $cluster = HaNetCluster->new(nodes => 2, witnesses => 1);
+my $cluster = HaNetCluster->new(nodes => 2, witnesses => 1, sync => 0);
 my $net = $cluster->net;
 my $writer = HaWriter->new($cluster);
 

@@ -6,7 +6,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 3, witnesses => 2,
+my $cluster = HaOps->new(nodes => 3, witnesses => 2, sync => 0,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms");
 
 sub timeline

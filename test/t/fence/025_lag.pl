@@ -8,7 +8,7 @@ use HaOps;
 use constant LIMIT_KB => 256;
 
 my $cluster = HaOps->new(
-	nodes => 3,
+	nodes => 3, sync => 0,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\npg_haops.fence_wait = 200ms\n"
 	  . "wal_sender_timeout = 0\n"
 	  . 'pg_haops.async_lag_limit = ' . LIMIT_KB);

@@ -5,7 +5,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 2, witnesses => 1,
+my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 0,
 	options => "pg_haops.async_lag_limit = 1MB\npg_haops.fence_wait = 200ms");
 my $leader = $cluster->until_writable;
 my ($holder, $writer) = map { $cluster->session($leader) } 1, 2;

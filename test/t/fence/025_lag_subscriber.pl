@@ -5,7 +5,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 2, witnesses => 1, options => "pg_haops.async_lag_limit = 1MB");
+my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 0, options => "pg_haops.async_lag_limit = 1MB");
 my $publisher = HaOps->plain(options => 'wal_level = logical');
 my $source = 'host=' . $publisher->dir . ' port=' . $publisher->node('n1')->{port} . ' dbname=postgres user=postgres';
 my $processes = 'ps -o args= --ppid ' . $cluster->postmaster('n1');

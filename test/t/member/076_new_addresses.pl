@@ -29,7 +29,7 @@ sub move
 }
 
 move($_, $Movers::net{$_}) for keys %Movers::net;
-my $cluster = Movers->new(nodes => 2, witnesses => 1);
+my $cluster = Movers->new(nodes => 2, witnesses => 1, sync => 0);
 
 # The configuration that a story writes names the old address, as an operator's would.
 sub correct

@@ -5,7 +5,7 @@ use warnings;
 use Test::More;
 use HaAlerts;
 
-my $story = HaAlerts->new(nodes => 3, receiver => { no_limits => 1 },
+my $story = HaAlerts->new(nodes => 3, sync => 0, receiver => { no_limits => 1 },
 	channels => { web => 'webhook', terse => [ 'feishu', 'resolved = off' ], spare => [ 'feishu', 'severity = none' ],
 		pager => [ 'feishu', 'severity = critical' ], dead => [ 'feishu', 'fallback = spare', 'fallback_after = 1' ] });
 my ($cluster, $receiver) = ($story->cluster, $story->receiver);
@@ -107,7 +107,8 @@ pass('the fallback of an unusable channel is used');
 
 # ---- A leader that is rewound at once; one that dies while it is fenced ----
 
-$story = HaAlerts->new(nodes => 3, receiver => { no_limits => 1 }, channels => { web => 'webhook', ops => 'feishu' });
+$story = HaAlerts->new(nodes => 3, sync => 0, receiver => { no_limits => 1 },
+	channels => { web => 'webhook', ops => 'feishu' });
 ($cluster, $receiver) = ($story->cluster, $story->receiver);
 program(qw(status --wait 60));
 my @senders = split /\n/, $story->sql('SELECT pid FROM pg_stat_replication');

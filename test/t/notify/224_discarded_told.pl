@@ -6,7 +6,7 @@ use HaAlerts;
 use HaBackup;
 use JSON::PP ();
 
-my $story = HaAlerts->new(nodes => 3, receiver => { no_limits => 1 }, channels => { ops => 'feishu' },
+my $story = HaAlerts->new(nodes => 3, sync => 0, receiver => { no_limits => 1 }, channels => { ops => 'feishu' },
 	options => 'pg_haops.max_failover_loss = -1');
 my $cluster = $story->cluster;
 

@@ -44,7 +44,7 @@ my $wire = File::Temp::tempdir('haops_wire_XXXXXX', TMPDIR => 1, CLEANUP => 1) .
 my $recorder = record($wire);
 push @listeners, $recorder;
 
-my $cluster = HaOps->new(nodes => 3, options => "pg_haops.election_timeout = 1s\n" .
+my $cluster = HaOps->new(nodes => 3, sync => 0, options => "pg_haops.election_timeout = 1s\n" .
 		"pg_haops.heartbeat_interval = 100ms\npg_haops.settings_interval = 1s");
 my $leader = $cluster->leader;
 $cluster->sql($leader, 'CREATE EXTENSION pg_haops; CREATE TABLE ledger AS SELECT repeat(\'row-of-the-ledger \', 3) AS t

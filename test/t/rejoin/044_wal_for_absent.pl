@@ -5,7 +5,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 3, witnesses => 2, options => "autovacuum = off\nwal_keep_size = 0");
+my $cluster = HaOps->new(nodes => 3, witnesses => 2, sync => 0, options => "autovacuum = off\nwal_keep_size = 0");
 my $leader = $cluster->until_writable;
 my ($absent, $heir) = $cluster->others($leader);
 my $rows = 0;

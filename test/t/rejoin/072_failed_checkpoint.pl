@@ -27,7 +27,7 @@ is($cluster->until_writable(60, $new), $new, 'after a checkpoint has failed the 
 undef $cluster;
 
 # A leader is lost before its first checkpoint. Thousands of places for prepared transactions would take 2 GB.
-$cluster = HaOps->new(nodes => 2, witnesses => 1, options => 'max_locks_per_transaction = 1024');
+$cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 0, options => 'max_locks_per_transaction = 1024');
 $old = $cluster->until_writable;
 ($new) = $cluster->others($old);
 kill 'STOP', $cluster->sql($new, "SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'");

@@ -12,7 +12,8 @@ if (!$ENV{HAOPS_OWN_MOUNTS})
 	  if system('unshare --user --map-current-user --mount --keep-caps true 2>/dev/null') == 0;
 	plan skip_all => 'no mount namespaces';
 }
-my $cluster = HaOps->new(nodes => 3, options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\n"
+my $cluster = HaOps->new(nodes => 3, sync => 0,
+	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\n"
 	  . 'pg_haops.fence_wait = 100ms');
 
 # Nobody has to be rewound for it: the leader is stopped last, and started first.

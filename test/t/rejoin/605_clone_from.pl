@@ -4,7 +4,8 @@ use warnings;
 use Test::More;
 use HaBackup;
 
-my $cluster = HaOps->new(nodes => 2, witnesses => 1, options => $HaBackup::QUICK . 'log_replication_commands = on');
+my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 0,
+	options => $HaBackup::QUICK . 'log_replication_commands = on');
 
 sub told { return join '', ($cluster->run('pg_haops', @_, '--data', $cluster->data('n1')))[ 1, 2 ] }
 sub copies { return join ' ', map { scalar(() = $cluster->log_of($_) =~ /command: BASE_BACKUP/g) } qw(n1 n2) }

@@ -5,7 +5,7 @@ use Test::More;
 use HaAlerts;
 use HaBackup;
 
-my $story = HaAlerts->new(nodes => 3, receiver => { no_limits => 1 }, channels => { ops => 'feishu' },
+my $story = HaAlerts->new(nodes => 3, sync => 0, receiver => { no_limits => 1 }, channels => { ops => 'feishu' },
 	options => $HaBackup::QUICK . 'pg_haops.max_failover_loss = -1');
 my $cluster = $story->cluster;
 my $backup = HaBackup->new($cluster);

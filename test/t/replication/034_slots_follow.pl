@@ -5,7 +5,8 @@ use warnings;
 use HaOps;
 use Test::More;
 
-my $cluster = HaOps->new(nodes => 3, options => "wal_level = logical\npg_haops.election_timeout = 2s\n" .
+my $cluster = HaOps->new(nodes => 3, sync => 0,
+	options => "wal_level = logical\npg_haops.election_timeout = 2s\n" .
 		'pg_haops.heartbeat_interval = 200ms');
 my $subscriber = HaOps->plain(options => 'wal_retrieve_retry_interval = 200ms');
 my $leader = $cluster->until_writable;

@@ -6,7 +6,7 @@ use Test::More;
 use HaOps;
 
 my $publisher = HaOps->plain(options => "wal_level = logical\nwal_sender_timeout = 0");
-my $cluster = HaOps->new(nodes => 3,
+my $cluster = HaOps->new(nodes => 3, sync => 0,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\npg_haops.fence_wait = 200ms\n"
 	  . "wal_sender_timeout = 0\nmax_worker_processes = 24\nwal_receiver_timeout = 0\nautovacuum = off\n");
 my $old = $cluster->until_writable;

@@ -5,7 +5,7 @@ use warnings;
 use Test::More;
 use HaOps;
 
-my $cluster = HaOps->new(nodes => 2, witnesses => 1,
+my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 0,
 	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms\n"
 	  . "pg_haops.max_failover_loss = -1\nwal_retrieve_retry_interval = 200ms");
 my $publisher = HaOps->plain(options => 'wal_level = logical');

@@ -30,7 +30,7 @@ like(($cluster->run(@create, '--dry-run', '--no-tls', '--key', $cluster->dir . '
 	qr/the key belongs to a cluster that was created without --no-tls/, 'an ordinary key never works without TLS');
 
 $cluster->stop('n1');
-$cluster->run_ok(@create, '--no-tls');
+$cluster->run_ok(@create, '--no-tls', '--sync', 0);
 $cluster->start('n1');
 $cluster->until_writable;
 $cluster->join_node('n2');

@@ -71,6 +71,7 @@ sub mix_versions
 
 	is(kill_leader('n1'), 'n2', 'a new node replaces an old leader, which rejoins');
 	like(old_command('n1', qw(config set work_mem=6MB)), qr/^0/, 'the old program configures a new leader');
+	like($cluster->command('n2', qw(sync auto)), qr/^1 .*a member runs pg_haops 1[.]3/s, 'sync auto has to wait');
 	like($cluster->command('n1', 'rotate-key'), qr/^0/, 'both releases take a new key');
 	$backup->renew_key;
 	ok(fires('old catalog'), 'the new library evaluates the rules of the old catalog');
@@ -136,6 +137,24 @@ sub finish_upgrade
 	return;
 }
 
+sub switch_to_default
+{
+	my @upgrade = ('pg_haops', 'upgrade', '--data', $cluster->data('n1'));
+
+	is($cluster->status('n1')->{k_wanted} . !$cluster->status('n1')->{sync_auto}, 11, 'the stored mode has stayed');
+	$cluster->command('n1', qw(sync 0));
+	like($cluster->command('n1', 'upgrade'), qr/^0 .*commits are asynchronous.*run pg_haops sync auto/s,
+		'an asynchronous cluster is offered the default');
+	ok(!$cluster->status('n1')->{sync}, 'and stays as it is without a terminal');
+	$cluster->run_ok('sh', '-c', "echo y | script -qec '@upgrade' /dev/null");
+	ok($cluster->status('n1')->{sync_auto}, 'a yes at the terminal switches');
+	$cluster->until_ready('n1');
+	my @status = (qw(pg_haops status --key), $cluster->key, '--through', $cluster->place('n1', 'peer'));
+	local $ENV{PATH} = HaRelease::path();
+	like($cluster->run_ok(@status), qr/commits wait for 1 of 1/, 'the old program still reads the status from afar');
+	return;
+}
+
 for my $release (HaRelease::releases('rolling'))
 {
 	($old, $HaRelease::COMMIT) = @$release;
@@ -156,6 +175,7 @@ for my $release (HaRelease::releases('rolling'))
 	is($backup->ask_at($before, 'SELECT count(*) FROM t'), 7, 'the old backup restores');
 	is_deeply([ @{ $backup->drill }{qw(verdict backup)} ], [ 'passed', $first ], 'and its drill passes');
 	$backup->stop;
+	switch_to_default();
 	$cluster->end;
 }
 done_testing();

@@ -45,7 +45,10 @@ like($page->{content} . $page->{headers}{'content-security-policy'}, qr/<html.*d
 my $now = until_now('n3', 'the pages', sub { 3 == grep { $_->{page} } @{ $_->{members} } });
 is($now->{members}[0]{page}, 'http://' . $cluster->web('n1'), 'members know where the pages are');
 is("@{ $now->{next}{members} }", 'n2 n3', 'equal standbys are both named');
-ok(!$now->{next}{lossless}, 'and nobody promises that asynchronous commits are kept');
+ok($now->{next}{lossless}, 'and would keep every commit');
+$cluster->sql('n1', 'ALTER DATABASE template1 SET synchronous_commit = off');
+ok(until_now('n3', 'no promise', sub { !$_->{next}{lossless} && $_->{cluster}{relaxed} }),
+	'nobody promises that asynchronous commits are kept');
 
 $cluster->run_ok('pg_haops', 'pause', '--data', $cluster->data('n1'));
 all_say('paused', qw(n1 n2));

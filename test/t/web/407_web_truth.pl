@@ -5,7 +5,8 @@ use HaWeb;
 use JSON::PP;
 use Test::More;
 
-my $cluster = HaWeb->new(nodes => 3, options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms");
+my $cluster = HaWeb->new(nodes => 3, sync => 0,
+	options => "pg_haops.election_timeout = 1s\npg_haops.heartbeat_interval = 100ms");
 
 sub document { return eval { decode_json($cluster->ask($_[0], $_[1] // '/now.json')->{content}) } // {} }
 sub verdict { return document($_[0])->{verdict}{code} // '' }

@@ -186,6 +186,43 @@ test_free_id(void **state)
 	assert_int_equal(ha_config_free_id(&config), HA_MEMBERS_MAX + 1);
 }
 
+/* Each letter is a member: n a node, w a witness, e etcd, x a node without a vote, t one with never-synchronous. */
+static uint32_t
+auto_k_of(const char *members)
+{
+	static const uint32_t flags[] = {['n'] = HA_MEMBER_DATA,
+									 ['e'] = HA_MEMBER_ARBITER,
+									 ['x'] = HA_MEMBER_DATA | HA_MEMBER_NO_VOTE,
+									 ['t'] = HA_MEMBER_DATA | HA_MEMBER_NEVER_SYNC};
+	HaConfig cluster = {.leader = 1, .is_auto = true};
+
+	for (const char *kind = members; *kind != '\0'; kind++)
+	{
+		HaId id = ++cluster.member_count;
+
+		cluster.member[id - 1] = (HaMember){.id = id, .flags = flags[(int) *kind]};
+		if (*kind != 'x')
+			cluster.voters |= ha_set_of(id);
+	}
+	return ha_config_auto_k(&cluster);
+}
+
+static void
+test_auto_waits_for_as_many_as_may_fail(void **state)
+{
+	static const struct
+	{
+		const char *members;
+		uint32_t k;
+	} cases[] = {{"n", 0},	  {"nx", 0},	{"nwx", 0},	  {"nn", 1},	{"nnw", 1},		{"nnn", 1},
+				 {"nnnn", 1}, {"nnnnw", 2}, {"nnnnn", 2}, {"nnwww", 1}, {"nnnnnnn", 3}, {"nnwxx", 1},
+				 {"nne", 1},  {"nnne", 2},	{"nntww", 1}, {"ntw", 1}};
+
+	(void) state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+		assert_int_equal(auto_k_of(cases[i].members), cases[i].k);
+}
+
 int
 main(void)
 {
@@ -201,6 +238,7 @@ main(void)
 		cmocka_unit_test_setup(test_drop, begin),
 		cmocka_unit_test_setup(test_drop_from_a_full_list, begin),
 		cmocka_unit_test_setup(test_free_id, begin),
+		cmocka_unit_test(test_auto_waits_for_as_many_as_may_fail),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

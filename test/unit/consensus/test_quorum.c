@@ -129,9 +129,9 @@ test_joint_majority(void **state)
 static void
 test_sync_satisfied(void **state)
 {
-	const HaSyncRule rule = {true, 2, SET(0x7)};
-	const HaSyncRule alone = {true, 0, SET(0x7)};
-	const HaSyncRule async = {false, 2, SET(0x7)};
+	const HaSyncRule rule = {.sync = true, .k = 2, .sync_set = SET(0x7)};
+	const HaSyncRule alone = {.sync = true, .k = 0, .sync_set = SET(0x7)};
+	const HaSyncRule async = {.sync = false, .k = 2, .sync_set = SET(0x7)};
 
 	(void) state;
 	/* The leader does not count for itself, nor does who is not in the set. */
@@ -167,7 +167,7 @@ test_data_quorum_meets_every_acknowledgement(void **state)
 	{
 		for (uint32_t k = 0; k <= (uint32_t) ha_set_count(SET(set)); k++)
 		{
-			HaSyncRule rule = {true, k, SET(set)};
+			HaSyncRule rule = {.sync = true, .k = k, .sync_set = SET(set)};
 
 			for (HaId leader = 1; leader <= MEMBERS; leader++)
 			{
@@ -182,7 +182,7 @@ test_data_quorum_meets_every_acknowledgement(void **state)
 static void
 test_data_quorum_async(void **state)
 {
-	const HaSyncRule async = {false, 0, 0};
+	const HaSyncRule async = {.sync = false, .k = 0, .sync_set = 0};
 
 	(void) state;
 	assert_false(ha_data_quorum(&async, 1, 0));
@@ -193,7 +193,7 @@ test_data_quorum_async(void **state)
 static void
 test_data_quorum_alone(void **state)
 {
-	const HaSyncRule alone = {true, 0, SET(0x3)};
+	const HaSyncRule alone = {.sync = true, .k = 0, .sync_set = SET(0x3)};
 
 	(void) state;
 	assert_true(ha_data_quorum(&alone, 1, SET(0x1)));

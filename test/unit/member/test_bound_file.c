@@ -22,7 +22,7 @@ exchange(uint8_t member, HaLsn lsn)
 
 	ha_bound_file_open(&file, folder.path, &incarnation);
 	found = file.slot.bound.required.lsn;
-	ha_bound_file_update(&file, &(HaLossBound){7, {7, lsn}, {7, lsn}}, false);
+	ha_bound_file_update(&file, &(HaNode){.bound = {7, {7, lsn}, {7, lsn}}});
 	assert_true(ha_bound_file_close(&file));
 	assert_int_equal(file.error, 0);
 	return found;
@@ -62,11 +62,12 @@ test_a_member_that_left_early_remembers_it(void **state)
 
 	ha_bound_file_open(&file, folder.path, &incarnation);
 	assert_false(file.slot.left_early);
-	ha_bound_file_flush(&file, &(HaLossBound){7, {7, 100}, {7, 100}}, true);
+	ha_bound_file_flush(&file, &(HaNode){.bound = {7, {7, 100}, {7, 100}}, .left_early = true, .synchronous_term = 7});
 	assert_true(ha_bound_file_close(&file));
 
 	ha_bound_file_open(&file, folder.path, &incarnation);
 	assert_true(file.slot.left_early);
+	assert_int_equal(ha_bound_file_synchronous_term(folder.path, &incarnation), 7);
 	assert_int_equal(file.slot.bound.required.lsn, 100);
 	assert_true(ha_bound_file_close(&file));
 	folder_remove(&folder);

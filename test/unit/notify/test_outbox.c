@@ -425,22 +425,6 @@ test_blocked_standby_is_no_alarm_when_another_is_elected(void **state)
 	assert_null(send_next(2).record);
 }
 
-static void
-test_forced_failover_loses_synchronous_commits(void **state)
-{
-	HaEventRecord *election = append(3, HA_NOTE_ELECTED, 9);
-	HaEventRecord *rewind = append(2, HA_EVENT_KIND_SERVER, 9);
-
-	(void) state;
-	rewind->key.run = 2;
-	status.config.k_wanted = 1;
-	assert_true(ha_cluster_event_was_synchronous(log, &status.config, rewind));
-	election->kind = HA_NOTE_FORCED;
-	assert_false(ha_cluster_event_was_synchronous(log, &status.config, rewind));
-	election->term = 8; /* the member has led since */
-	assert_true(ha_cluster_event_was_synchronous(log, &status.config, rewind));
-}
-
 /* Its receiver failed while nobody led. It makes no difference whether the old leader or another one leads then. */
 static void
 test_critical_channel_hears_of_a_missed_outage(void **state)
@@ -485,7 +469,6 @@ main(void)
 		cmocka_unit_test_setup(test_down_is_critical_while_it_is_missed, start),
 		cmocka_unit_test_setup(test_blocked_failover_is_sent_once_and_ends, start),
 		cmocka_unit_test_setup(test_blocked_standby_is_no_alarm_when_another_is_elected, start),
-		cmocka_unit_test_setup(test_forced_failover_loses_synchronous_commits, start),
 		cmocka_unit_test_setup(test_least_severity, start),
 		cmocka_unit_test_setup(test_critical_channel_hears_of_a_missed_outage, start),
 		cmocka_unit_test_setup(test_who_heard_of_no_leader_hears_of_the_next, start),

@@ -57,7 +57,7 @@ sample_message(void)
 
 	sample_config_largest(&config);
 	for (uint32_t i = 0; i < HA_MEMBERS_MAX; i++)
-		summary[i] = (HaSummary){i + 1, UINT32_MAX, 64, {64, 5}, 4, 1, i == 0, 9, 2};
+		summary[i] = (HaSummary){i + 1, UINT32_MAX, 64, {64, 5}, 4, 1, i == 0, 9, 2, i == 0};
 	return message;
 }
 

@@ -43,7 +43,7 @@ sample_status(void)
 
 	status.cluster = sample_uuid(0xC1);
 	status.incarnation = sample_uuid(2);
-	status.gate.rule[1] = (HaSyncRule){true, 1, 6};
+	status.gate.rule[1] = (HaSyncRule){.sync = true, .k = 1, .sync_set = 6};
 	for (uint32_t i = 0; i < HA_MEMBERS_MAX; i++)
 		status.summary[i].id = i + 1;
 	sample_config_largest(&status.config);

@@ -186,7 +186,7 @@ test_unreachable_leader(void **state)
 	status.summary[1].blocks = status.summary[2].blocks = HA_BLOCK_NO_WAL;
 	assert_string_equal(diagnose(), "no_leader leader_unreachable");
 	assert_null(strstr(english.problem[0].remedy, "or stop"));
-	status.config.rule = (HaSyncRule){true, 1, 0xe};
+	status.config.rule = (HaSyncRule){.sync = true, .k = 1, .sync_set = 0xe};
 	diagnose();
 	assert_non_null(strstr(ha_problem_remedy_line(&english.problem[0], HA_LANGUAGE_EN).text, "; or stop that server"));
 }

@@ -188,11 +188,11 @@ static void
 test_sync(void **state)
 {
 	(void) state;
-	status.config.rule = (HaSyncRule){true, 1, 0x6};
+	status.config.rule = (HaSyncRule){.sync = true, .k = 1, .sync_set = 0x6};
 	assert_string_equal(row(2).sync, "quorum");
 	status.config.rule.sync_set = 0x2;
 	assert_string_equal(row(2).sync, "async");
-	status.config.rule = (HaSyncRule){true, 0, 0x6};
+	status.config.rule = (HaSyncRule){.sync = true, .k = 0, .sync_set = 0x6};
 	assert_string_equal(row(2).sync, "async");
 	assert_null(row(1).sync);
 }

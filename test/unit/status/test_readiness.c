@@ -141,7 +141,7 @@ test_data_quorum(void **state)
 	status.summary_count = 2;
 	status.config.voters = ha_set_of(2);
 	expect(HA_READINESS_NO_DATA_QUORUM, 2);
-	status.config.rule = (HaSyncRule){false, 0, 0};
+	status.config.rule = (HaSyncRule){.sync = false, .k = 0, .sync_set = 0};
 	expect(HA_READINESS_READY, 2);
 }
 
@@ -149,7 +149,7 @@ static void
 test_standby_outside_the_synchronous_set(void **state)
 {
 	(void) state;
-	status.config.rule = (HaSyncRule){true, 0, ha_set_of(1)};
+	status.config.rule = (HaSyncRule){.sync = true, .k = 0, .sync_set = ha_set_of(1)};
 	expect(HA_READINESS_NOT_SYNCHRONOUS, 2);
 	status.config.member[1].flags |= HA_MEMBER_NEVER_SYNC;
 	expect(HA_READINESS_NO_DATA_QUORUM, 2);
@@ -160,7 +160,7 @@ test_the_furthest_wins(void **state)
 {
 	(void) state;
 	status.config.member[2].flags = HA_MEMBER_DATA;
-	status.config.rule = (HaSyncRule){false, 0, 0};
+	status.config.rule = (HaSyncRule){.sync = false, .k = 0, .sync_set = 0};
 	expect(HA_READINESS_READY, 2);
 	status.config.member[2].priority = 200;
 	expect(HA_READINESS_READY, 3);

@@ -38,7 +38,7 @@ sample_config(HaConfig *config)
 	config->member[1] = member(2, "n2", HA_MEMBER_DATA);
 	config->member[2] = member(3, "w3", 0);
 	config->voters = ha_set_of(1) | ha_set_of(2) | ha_set_of(3);
-	config->rule = (HaSyncRule){true, 1, ha_set_of(1) | ha_set_of(2)};
+	config->rule = (HaSyncRule){.sync = true, .k = 1, .sync_set = ha_set_of(1) | ha_set_of(2)};
 	config->k_wanted = 1;
 	config->history.count = 3;
 	config->history.entry[0] = (HaHistoryEntry){0, 1, 0};

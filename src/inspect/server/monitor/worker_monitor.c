@@ -6,6 +6,7 @@
 #include "inspect/server/monitor/monitor.h"
 
 #include "cluster/server/shmem.h"
+#include "fence/server/relaxed.h"
 #include "inspect/server/history/recorder.h"
 #include "jobs/server/scheduler.h"
 #include "replication/server/archive.h"
@@ -42,6 +43,7 @@ look_after_server(void)
 
 	ha_logins_look();
 	ha_rejections_look();
+	ha_relaxed_look_at_defaults();
 	ha_copy_watch();
 	ha_archive_look();
 	/* A session in any other database would be in the way when that one is dropped. */
