@@ -37,6 +37,12 @@ sub in_background
 
 sub await_end { my ($pid) = @_; return wait_for('a command to end', HEAL_S, sub { waitpid($pid, WNOHANG) }, \&pump) }
 
+sub await_status
+{
+	my ($node) = @_;
+	return await_end($cluster->spawn($node, "$ENV{BIN}/pg_haops", qw(status --wait), HEAL_S, '--data', $node->{dir}));
+}
+
 # A change of leader ends the probation that the last fault has earned the standby.
 sub await_ready
 {
@@ -44,7 +50,7 @@ sub await_ready
 	{
 		my $leader = $cluster->member(wait_for('a healthy cluster', HEAL_S, sub { $prober->healthy }, \&pump));
 
-		await_end($cluster->spawn($leader, "$ENV{BIN}/pg_haops", qw(status --wait), HEAL_S, '--data', $leader->{dir}));
+		await_status($leader);
 		if ($switches)
 		{
 			$cluster->switch_over($leader);
@@ -168,7 +174,8 @@ sub lose_leader_beside_far_standby
 	my $end = narrow($leader, $far);
 
 	load($leader);
-	pump(2);
+	await_status($leader);    # On a slow link the load also outruns the near standby for a moment.
+	pump(1);
 	my $began = now();
 	kill 'STOP', $cluster->processes($leader);
 	$cluster->cut_off($leader);
