@@ -158,7 +158,7 @@ types(n1 => qq{[ -d $etc/conf.d ] || { mkdir $etc/conf.d; echo "include_dir 'con
 
 # What must hold after a section, beyond the exit codes of its commands.
 my %after = (
-	'Choose the commit mode' => sub {
+	'Check the cluster' => sub {
 		is(sql(n2 => "SELECT current_setting('shop.motto'), current_setting('shared_buffers'),
 			current_setting('listen_addresses')"),
 			"it's #1|40MB|*", 'n2 has the settings of n1');
@@ -238,7 +238,7 @@ sub for_this_release
 
 # Each section starts from the state that the previous one leaves.
 my @order = (
-	'Create the cluster', 'Add a standby', 'Add a witness', 'Check the cluster', 'Choose the commit mode', 'Clients',
+	'Create the cluster', 'Add a standby', 'Add a witness', 'Check the cluster', 'Clients',
 	'Change settings', 'Change client authentication', 'Stop the whole cluster', 'Minor upgrade',
 	'Test a failover', 'Jobs on the leader only', 'Replace a node', 'Change an address',
 	'Back to plain PostgreSQL', 'From repmgr or Patroni');
