@@ -145,7 +145,6 @@ COMMENT ON FUNCTION haops_internal.cluster_word(text, text) IS
 GRANT SELECT ON haops.cluster, haops.events, haops.readiness, haops.fence TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION
 	haops_internal.cluster_members(), haops_internal.event_list(), haops_internal.readiness_now(),
-	haops_internal.is_lossless(),
 	haops_internal.fence_now(), haops_internal.role_table(), haops_internal.member_blocks(),
 	haops_internal.localized_events(text), haops_internal.cluster_problems(text),
 	haops_internal.cluster_word(text, text)

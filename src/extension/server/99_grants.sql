@@ -57,7 +57,7 @@ $$;
 GRANT EXECUTE ON FUNCTION haops_internal.msg(text), haops_internal.msg(text, "any"), haops_internal.msg_list(text[]),
 	haops_internal.msg_join(text, "any"), haops_internal.format_message(jsonb, boolean),
 	haops_internal.warn_outside_alert_database(), haops_internal.with_statements(text, timestamptz),
-	haops_internal.sample_lifetime() TO PUBLIC;
+	haops_internal.sample_lifetime(), haops_internal.is_lossless() TO PUBLIC;
 
 GRANT INSERT, UPDATE, DELETE ON haops.alert_evaluation, haops.alert_notification, haops.alert_silence TO haops_worker;
 
