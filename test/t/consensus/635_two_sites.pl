@@ -1,15 +1,15 @@
-# With the manual's setting, two nodes at each of two sites and a witness survive the loss of the leader's site.
+# With default settings, two nodes at each of two sites and a witness survive the loss of the leader's site.
 use strict;
 use warnings;
 use Test::More;
-use HaBackup;
+use HaOps;
 
 my $cluster = HaOps->new(nodes => 4, witnesses => 1);
-my $manual = HaBackup::read_file(File::Basename::dirname(__FILE__) . '/../../../docs/sites.md');
-my ($command) = $manual =~ /^## Two equal sites and a witness\n.*?^```sh\n(.*?)\n```/ms;
 
-$cluster->run_ok(split(/ /, $command), '--data', $cluster->data('n1'));
-$cluster->until_synchronous(qw(n2 n3 n4));
+for my $name ($cluster->names)
+{
+	$cluster->until_true(sub { $cluster->status($name)->{k} == 2 }, "$name knows that commits wait for two");
+}
 $cluster->sql('n1', 'CREATE TABLE t (id int)');
 
 # One standby of the other site lags, so the last commit is on only one node there.
