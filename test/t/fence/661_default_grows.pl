@@ -57,7 +57,8 @@ waits_for(2, 'the number comes back');
 
 sub cut_power
 {
-	my @pids = map { $cluster->pids($_) } @_;
+	my (@names) = @_;
+	my @pids = map { $cluster->pids($_) } @names;
 
 	kill $_, @pids for qw(STOP KILL);
 	return;
