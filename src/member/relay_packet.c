@@ -5,7 +5,28 @@
 
 #include <sys/socket.h>
 
-#define FORMAT 2 /* after a package upgrade the program is newer than the running server */
+/*
+ * After a package upgrade, a relay that restarts is newer than the running server. So it answers in the format that it
+ * was asked in. The formats differ only in the protocol of a message or a status, and other packets keep the first one.
+ */
+#define FORMAT_OF_PROTOCOL_3 1
+#define FORMAT_NEWEST 2
+
+static uint8_t format_of_other_end = FORMAT_NEWEST;
+
+static bool
+depends_on_protocol(HaRelayKind kind)
+{
+	return kind == HA_RELAY_MESSAGE || kind == HA_RELAY_LOOK;
+}
+
+static uint16_t
+protocol_of(uint8_t format)
+{
+	if (format == FORMAT_OF_PROTOCOL_3)
+		return 3;
+	return HA_FRAME_VERSION_MAX;
+}
 
 static void
 put_message(HaWriter *writer, const HaMessage *message)
@@ -35,8 +56,12 @@ ha_relay_packet_send(int socket, const HaRelayPacket *packet)
 {
 	uint8_t bytes[HA_FRAME_MAX];
 	HaWriter writer = ha_writer(bytes, sizeof(bytes));
+	uint8_t format = FORMAT_OF_PROTOCOL_3;
 
-	ha_put_u8(&writer, FORMAT);
+	if (depends_on_protocol(packet->kind))
+		format = format_of_other_end;
+	writer.version = protocol_of(format);
+	ha_put_u8(&writer, format);
 	ha_put_u32(&writer, packet->kind);
 	ha_put_uuid(&writer, &packet->arbiter);
 	if (packet->kind == HA_RELAY_MESSAGE)
@@ -63,6 +88,7 @@ ha_relay_packet_receive(int socket, HaRelayPacket *packet)
 	HaReader reader = ha_reader(bytes, size > 0 ? (size_t) size : 0);
 	uint8_t format = ha_get_u8(&reader);
 
+	reader.version = protocol_of(format);
 	packet->kind = (HaRelayKind) ha_get_u32_max(&reader, HA_RELAY_MESSAGE);
 	packet->arbiter = ha_get_uuid(&reader);
 	if (packet->kind == HA_RELAY_MESSAGE)
@@ -77,7 +103,9 @@ ha_relay_packet_receive(int socket, HaRelayPacket *packet)
 		packet->usable = ha_get_bool(&reader);
 		ha_get_text(&reader, packet->problem, sizeof(packet->problem));
 	}
-	if (format != FORMAT || !ha_reader_done(&reader))
+	if (format < FORMAT_OF_PROTOCOL_3 || format > FORMAT_NEWEST || !ha_reader_done(&reader))
 		packet->kind = HA_RELAY_INVALID;
+	if (depends_on_protocol(packet->kind))
+		format_of_other_end = format;
 	return size > 0;
 }
