@@ -161,6 +161,13 @@ static const Words stalled =
 	  "--at-least N.",
 	  "已选出新主库，但跟随新主库的备库不足。%a请启动备库，或用 pg_haops sync K --at-least N 调低 N。"},
 	 STATUS};
+static const Words cut_off =
+	{{"no leader is reachable from %o: writes may have stopped", "%o 联系不上主库：写入可能已中断"},
+	 {"%o reaches neither a leader nor a majority.%a%z If these members are down, the cluster accepts no writes. If "
+	  "only the network of %o has failed, they go on without it. Run pg_haops status on one of them.",
+	  "%o 既联系不上主库，也联系不上多数派。%a%z如果这些成员已宕机，则集群不可写；如果只是 %o "
+	  "的网络故障，它们会照常工作。请在其中一个成员上执行下面的命令。"},
+	 STATUS};
 static const Words failover_blocked =
 	{{"no leader: a failover would lose commits of %m", "没有主库：切换会丢失 %m 的提交"},
 	 {"The cluster does not accept writes because %o lacks commits of the last leader. Start %m to lose no data, "
@@ -176,8 +183,17 @@ static const Words failover_in_doubt =
 	  "%o 上运行 pg_haops failover --force。"},
 	 STATUS};
 
+/* The members that do not answer may have a leader of which this one hears nothing. */
+static bool
+others_may_lead(const HaClusterEvent *event, const HaCardContext *context)
+{
+	const HaConfig *config = context->config;
+
+	return config != NULL && ha_quorum(config, event->unheard, config->voters);
+}
+
 static const Words *
-words_of(const HaClusterEvent *event)
+words_of(const HaClusterEvent *event, const HaCardContext *context)
 {
 	if (event->record->kind == HA_NOTE_FAILOVER_BLOCKED)
 		return event->record->code == HA_EV_FAILOVER_IN_DOUBT ? &failover_in_doubt : &failover_blocked;
@@ -191,14 +207,18 @@ words_of(const HaClusterEvent *event)
 		return &outage_over;
 	if (!event->mended && event->kind == HA_CLUSTER_EVENT_FIRST_LEADER)
 		return event->severity == HA_SEVERITY_CRITICAL ? &still_stuck : &crashed;
-	return event->stalls && event->kind == HA_CLUSTER_EVENT_NO_LEADER ? &stalled : &words[event->kind];
+	if (event->kind == HA_CLUSTER_EVENT_NO_LEADER && event->stalls)
+		return &stalled;
+	if (event->kind == HA_CLUSTER_EVENT_NO_LEADER && others_may_lead(event, context))
+		return &cut_off;
+	return &words[event->kind];
 }
 
 static Words
-own_words_of(const HaClusterEvent *event)
+own_words_of(const HaClusterEvent *event, const HaCardContext *context)
 {
 	const HaEventType *type = ha_event_type(event->rows.code != 0 ? event->rows.code : event->record->code);
-	Words own = *words_of(event);
+	Words own = *words_of(event, context);
 
 	if (type->title[0] != NULL)
 		memcpy(own.title, type->title, sizeof(own.title));
@@ -425,7 +445,7 @@ void
 ha_notification_of_event(HaNotification *notification, const HaClusterEvent *event, const HaCardContext *context)
 {
 	const HaEventKey *key = &event->record->key;
-	Words own = own_words_of(event);
+	Words own = own_words_of(event, context);
 	uint64_t origin = key->origin;
 	char detail[sizeof(HaEventText)];
 	char name[64];

@@ -116,6 +116,21 @@ test_blocked_failover(void **state)
 }
 
 static void
+test_member_that_is_cut_off_claims_no_outage(void **state)
+{
+	(void) state;
+	event.kind = HA_CLUSTER_EVENT_NO_LEADER;
+	record.kind = HA_NOTE_LEADER_LOST;
+	context.language = HA_LANGUAGE_EN;
+	event.unheard = ha_set_of(1);
+	ha_card_make(&card, &event, &context);
+	assert_non_null(strstr(card.title, "the cluster does not accept writes"));
+	event.unheard = ha_set_of(1) | ha_set_of(3);
+	ha_card_make(&card, &event, &context);
+	assert_non_null(strstr(card.title, "writes may have stopped"));
+}
+
+static void
 test_discarded_commits(void **state)
 {
 	HaNotification notification;
@@ -333,6 +348,7 @@ main(void)
 		cmocka_unit_test_setup(test_chinese, start),
 		cmocka_unit_test_setup(test_all_kinds, start),
 		cmocka_unit_test_setup(test_blocked_failover, start),
+		cmocka_unit_test_setup(test_member_that_is_cut_off_claims_no_outage, start),
 		cmocka_unit_test_setup(test_discarded_commits, start),
 		cmocka_unit_test_setup(test_colours, start),
 		cmocka_unit_test_setup(test_reason_in_chinese, start),
