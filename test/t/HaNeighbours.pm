@@ -1,4 +1,4 @@
-# HaNeighbours.pm: a synchronous cluster that preloads other extensions, and a story in which all of them are at work.
+# HaNeighbours.pm: a default cluster that preloads other extensions, and a story in which all of them are at work.
 #
 #     HaNeighbours->new(before => [qw(pgaudit pg_cron)])->story;
 #
@@ -23,7 +23,7 @@ sub new
 	my $libraries = join ', ', map { HaNeighbourJobs::library($_) } @before, 'pg_haops', @after;
 
 	HaOps::shorten(HISTORY_FLUSH => 1000, DATABASE_SCAN => 1000);
-	my $self = $class->SUPER::new(nodes => 2, witnesses => 1, sync => 1, create => ['--initdb-option=--encoding=UTF8'],
+	my $self = $class->SUPER::new(nodes => 2, witnesses => 1, create => ['--initdb-option=--encoding=UTF8'],
 		options => join("\n", "shared_preload_libraries = '$libraries'", 'max_worker_processes = 40',
 			'wal_level = logical', 'pg_haops.election_timeout = 6s', 'pg_haops.health_interval = 2s',
 			'pg_haops.statements_interval = 2s', HaNeighbourJobs::settings(@before, @after),
