@@ -22,7 +22,7 @@ typedef struct SimTerm
 	uint32_t life;
 	bool forced;
 	bool opened;
-	bool has_stopped;			 /* Its leader has resigned in a clean stop. */
+	bool has_resigned;			 /* Its leader has resigned while it was a primary. */
 	HaLsn claimed;				 /* position that was claimed in the election */
 	HaTli tli;					 /* under which it opened */
 	int promoted;				 /* record with which the promotion began, -1 = none yet */

@@ -77,8 +77,8 @@ sim_check_loss_step(SimWorld *w, const SimHost *h, const HaEvent *event, const H
 	{
 		const HaMessage *m = &send->message;
 
-		if (m->type == HA_MESSAGE_RESIGN && m->stopping)
-			sim_check_term(w, h, m->term)->has_stopped = true;
+		if (m->type == HA_MESSAGE_RESIGN && h->pg.state != SIM_PG_STANDBY)
+			sim_check_term(w, h, m->term)->has_resigned = true;
 		if (m->type == HA_MESSAGE_HEARTBEAT)
 			round_sent(w, h, m);
 		else if (m->type == HA_MESSAGE_HEARTBEAT_R)

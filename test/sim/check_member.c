@@ -190,7 +190,7 @@ elected_by_data_quorum(SimWorld *w, const SimHost *h, const SimBefore *before)
 		return;
 
 	/* R64: whether that word was true is judged at the promotion, by leader_holds_acknowledged. */
-	if (before->rule.is_lenient && w->check.term[before->version.term].has_stopped)
+	if (before->rule.is_lenient && w->check.term[before->version.term].has_resigned)
 		return;
 	if (count(granted & others) + (int) before->rule.k <= count(others))
 		sim_fail(w, h, "elected_by_data_quorum",

@@ -251,7 +251,7 @@ end_of_wal(const HaNode *node)
 	return ha_role_leads(node->role) ? ha_control_flush() : ha_gate_wal_end();
 }
 
-/* R46: a resignation must name the commits that ended after this turn's facts were read, too. */
+/* R46, R64: a resignation must name the commits that ended after this turn's facts were read, too. */
 static void
 read_last_commits(HaEngine *engine)
 {
@@ -260,8 +260,7 @@ read_last_commits(HaEngine *engine)
 	if (ha_engine_node(engine)->role != HA_ROLE_RESIGNING || pg.state != HA_PG_PRIMARY)
 		return;
 	pg.commit_lsn = ha_gate_commit_lsn();
-	if (pg.commit_lsn > pg.flush_lsn)
-		pg.flush_lsn = GetFlushRecPtr(NULL);
+	pg.flush_lsn = GetFlushRecPtr(NULL);
 	ha_engine_facts(engine, &pg);
 }
 

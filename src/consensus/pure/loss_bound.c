@@ -205,8 +205,8 @@ ha_loss_resigned(HaNode *node, const HaMessage *m)
 		wait->since_us = node->now.boot_us;
 	wait->resigned = true;
 	wait->leader_lsn = m->position.lsn;
-	if (m->stopping)
-		wait->word = (HaLeadersWord){m->version, m->position};
+	if (m->received_lsn != 0)
+		wait->word = (HaLeadersWord){m->version, {m->term, m->received_lsn}};
 }
 
 bool

@@ -9,8 +9,8 @@
  *	R55	A leader that is stopped cleanly makes all its commits required by R45, and says so in its resignation.
  *	R56	A member that is stopped cleanly while it hears a leader stores that it has left early: it cannot know the last
  *		commits. A quorum with such a member also needs one that has stayed until the leader ended, or that leader.
- *	R64	In the automatic mode, a candidate that holds all WAL which a cleanly stopped leader has named in its
- *		resignation has a data quorum (R15). A leader that takes its term up again writes a new configuration first.
+ *	R64	In the automatic mode, a candidate has a data quorum (R15) if it holds all WAL that the leader had flushed when
+ *		it resigned. A leader that takes its term up again writes a new configuration first.
  */
 #ifndef HA_CONSENSUS_PURE_LOSS_BOUND_H
 #define HA_CONSENSUS_PURE_LOSS_BOUND_H

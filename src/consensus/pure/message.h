@@ -179,7 +179,7 @@ typedef struct HaMessage
 
 	HaLossBound bound;	/* the sender's */
 	HaPosition awaited; /* of a resignation: what the others wait for (R46) */
-	HaLsn received_lsn; /* of a candidate: ha_node_received() */
+	HaLsn received_lsn; /* of a candidate: ha_node_received(); of a resignation: the flushed WAL, if that is final */
 	HaSet unreachable;	/* members to which the sender has no connection; filled in when it is sent */
 
 	bool needs_arbiter; /* of a heartbeat, for the own relay only: the other voters give no lease (R50) */

@@ -161,7 +161,7 @@ typedef struct HaPace
 	HaPaceOfMember member[HA_ID_MAX + 1];
 } HaPace;
 
-/* A leader that was stopped cleanly has acknowledged nothing beyond `end`, while no later version exists (R64). */
+/* A leader that has resigned has no synchronous commit beyond `end`, while no later version exists (R64). */
 typedef struct HaLeadersWord
 {
 	HaVersion version;

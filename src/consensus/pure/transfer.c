@@ -191,6 +191,8 @@ send_resignation(HaNode *node, HaEffects *fx, HaLsn lsn)
 	m->round_us = node->round_us;
 	m->position = (HaPosition){node->hard.term, lsn};
 	m->stopping = node->stopping;
+	if (node->pg.state == HA_PG_PRIMARY)
+		m->received_lsn = node->pg.flush_lsn; /* A synchronous commit is flushed before it is acknowledged (R64). */
 	m->awaited = ha_loss_resignation(node);
 }
 

@@ -145,22 +145,26 @@ subtest 'a crash delivers the relaxed commits' => sub
 	$cluster->start($standby);
 };
 
-subtest 'the leader is stopped while its standby is on probation' => sub
+$cluster->until_ready($leader);
+like(command(qw(config set pg_haops.election_timeout=6s)), qr/^0/, 'a probation now lasts 6 s');
+for my $end (qw(stop kill_postmaster))
 {
-	$cluster->until_ready($leader);
-	like(command(qw(config set pg_haops.election_timeout=6s)), qr/^0/, 'the probation lasts 6 s');
-	my $sender = freeze_sender();
+	subtest "$end of the leader while its standby is on probation" => sub
+	{
+		my $sender = freeze_sender();
 
-	$cluster->sql($leader, "INSERT INTO t VALUES ('alone')");
-	kill 'CONT', $sender;
-	is($cluster->status($leader)->{k}, 0, 'commits wait for no standby');
-	$cluster->stop($leader);
-	is($cluster->until_writable, $standby, 'the standby takes over');
-	is($cluster->sql($standby, "SELECT count(*) FROM t WHERE note = 'alone'"), 1, 'with the last commit');
-	($leader, $standby) = ($standby, $leader);
-	$cluster->start($standby);
-	$cluster->until_ready($leader);
-};
+		$cluster->sql($leader, "INSERT INTO t VALUES ('$end')");
+		kill 'CONT', $sender;
+		$cluster->until_replayed($leader, $standby);
+		is($cluster->status($leader)->{k}, 0, 'commits wait for no standby');
+		$cluster->$end($leader);
+		is($cluster->until_writable(undef, $standby), $standby, 'the standby takes over');
+		is($cluster->sql($standby, "SELECT count(*) FROM t WHERE note = '$end'"), 1, 'with the last commit');
+		($leader, $standby) = ($standby, $leader);
+		$cluster->start($standby);
+		$cluster->until_ready($leader);
+	};
+}
 
 subtest 'a pause with the other members gone' => sub
 {
