@@ -164,7 +164,7 @@ static const Words stalled =
 static const Words cut_off =
 	{{"no leader is reachable from %o: writes may have stopped", "%o 联系不上主库：写入可能已中断"},
 	 {"%o reaches neither a leader nor a majority.%a%z If these members are down, the cluster accepts no writes. If "
-	  "only the network of %o has failed, they go on without it. Run pg_haops status on one of them.",
+	  "only the network of %o has failed, they continue without it. Run pg_haops status on one of them.",
 	  "%o 既联系不上主库，也联系不上多数派。%a%z如果这些成员已宕机，则集群不可写；如果只是 %o "
 	  "的网络故障，它们会照常工作。请在其中一个成员上执行下面的命令。"},
 	 STATUS};
