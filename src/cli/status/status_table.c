@@ -96,6 +96,8 @@ leader_text(const HaStatusView *view)
 	if (!view->has_leader && config->paused)
 		return ha_command_text("NO LEADER accepts writes; automatic failover is PAUSED, so only %s can be the leader",
 							   ha_members_name(&view->told, config->leader));
+	if (view->verdict == HA_VERDICT_NO_MAJORITY)
+		return ha_command_text("NO LEADER and no majority is reachable from here, so writes may have stopped");
 	if (!view->has_leader)
 		return ha_command_text("NO LEADER accepts writes at the moment");
 	if (config->paused)
@@ -107,7 +109,7 @@ static HaTranslated
 sync_text(const HaStatusView *view)
 {
 	const HaSyncRule *rule = &view->told.config.rule;
-	int standbys = ha_set_count(rule->sync_set & ~ha_set_of(view->told.leader));
+	int standbys = ha_set_count(rule->sync_set & ~ha_set_of(view->told.config.leader));
 
 	if (!rule->sync)
 		return ha_command_text("asynchronous");

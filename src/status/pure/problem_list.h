@@ -107,9 +107,9 @@
 	  "--force") \
 	X(LEADER_DOWN, "leader_down", CRITICAL, "the last leader %1 does not answer%2", "上一任主库 %1 没有应答%2", \
 	  "start %1; if it is permanently lost and no leader is elected, run pg_haops failover --force\n" \
-	  "if the other members are running, run pg_haops doctor first: this member may have been removed", \
+	  "if the other members are running, run pg_haops doctor first: this member may be cut off, or removed", \
 	  "启动 %1；如果 %1 无法恢复且选不出主库，请运行 pg_haops failover --force\n" \
-	  "如果其他成员正在运行，请先运行 pg_haops doctor：本节点可能已被移除") \
+	  "如果其他成员正在运行，请先运行 pg_haops doctor：本节点可能网络中断，或已被移除") \
 	X(NOT_ELECTED, "not_elected", CRITICAL, "the last leader %1 answers, but %2", "上一任主库 %1 有应答，但%2", \
 	  "if the other members are running, run pg_haops doctor: this member may have been removed while it was " \
 	  "down\n" \

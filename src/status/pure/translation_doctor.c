@@ -16,6 +16,8 @@ const HaTranslation ha_translations_doctor[] = {
 	{"INCOMPATIBLE VERSIONS, the leader is unknown", "版本不兼容，无法确定主库"},
 	{"NO LEADER accepts writes; automatic failover is PAUSED, so only %s can be the leader",
 	 "没有可写的主库；自动切换已暂停，只有 %1 可以成为主库"},
+	{"NO LEADER and no majority is reachable from here, so writes may have stopped",
+	 "从本节点联系不上主库和多数派，写入可能已中断"},
 	{"NO LEADER accepts writes at the moment", "当前没有可写的主库"},
 	{"%s leads; automatic failover is PAUSED", "主库为 %1；自动切换已暂停"},
 	{"%s leads, but is NOT REACHABLE from here", "主库为 %1，但从本机无法访问"},

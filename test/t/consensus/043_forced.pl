@@ -56,7 +56,7 @@ is($cluster->sql($survivor, 'SELECT count(*) FROM t'), '1', 'S21: that can be re
 is($cluster->sql_or_error($survivor, 'INSERT INTO t VALUES (3)'), undef, 'S21: and takes no writes');
 ($status, $out) = run('pg_haops', 'status', '--data', $cluster->data($survivor));
 is($status, 3, 'S21: status says that this is not well');
-like($out, qr/NO LEADER accepts writes/, 'S21: and what it is');
+like($out, qr/NO LEADER and no majority is reachable.*writes may have stopped/, 'S21: and what it is');
 
 ($status, $out, $err) = run(@force, '--yes-i-accept-loss', 'another');
 is($status, 1, 'R42: the wrong name');
