@@ -17,8 +17,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (ha_variant_hash(sql, 0) < 0)
 		abort();
-	ha_redact(sql, true, result, sizeof(result));
-	ha_redact(sql, false, result, sizeof(result));
+	(void) ha_redact_is_name_at(sql, size / 2);
+	ha_redact(sql, ha_redact_known_by_query_id(sql, 1), result, sizeof(result));
+	ha_redact(sql, HA_REDACT_NORMALIZED, result, sizeof(result));
+	ha_redact(sql, HA_REDACT_UNCHECKED, result, sizeof(result));
 	if (strlen(result) > size || result[strcspn(result, "'\"")] == '\'')
 		abort();
 	ha_redact_format(sql, result, sizeof(result));

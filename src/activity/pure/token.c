@@ -90,7 +90,7 @@ ha_token_is(const char *at, size_t length, const char *keyword)
 {
 	size_t same = 0;
 
-	while (same < length && (at[same] | 0x20) == keyword[same])
+	while (same < length && (is_letter(at[same]) ? at[same] | 0x20 : at[same]) == keyword[same])
 		same++;
 	return same == length && keyword[same] == '\0';
 }

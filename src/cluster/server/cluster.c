@@ -26,6 +26,7 @@
 #include "utils/builtins.h"
 #include "utils/formatting.h"
 #include "utils/timestamp.h"
+#include "runtime/server/report_scope.h"
 
 HA_SQL_FUNCTION(ha_api_cluster_members);
 HA_SQL_FUNCTION(ha_api_events);
@@ -173,7 +174,7 @@ put_event(FunctionCallInfo fcinfo, const HaStatus *status, const HaEventRecord *
 {
 	const char *code = ha_event_type(record->code)->name;
 	bool hides_statement = record->code == HA_EV_PROCESS_KILLED &&
-		!has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS);
+		(!has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS) || ha_report_scope() != NULL);
 	HaRow row = {0};
 
 	ha_row_add(&row,

@@ -176,7 +176,7 @@ FROM (SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 				THEN haops_internal.msg('sequence.use_bigint') END) AS finding,
 		NULL AS fix, NULL AS undo, percent AS weight
 	FROM haops_internal.sequences WHERE percent > 75
-		OR note ->> 0 IN ('sequence.locked', 'sequence.cycles_unique', 'sequence.nears_zero', 'sequence.unknown_column')
+		OR note ->> 0 IN ('sequence.locked', 'sequence.cycles_unique', 'sequence.nears_zero')
 	$q$),
 (230, 'disk_space', NULL, $q$
 	SELECT DISTINCT ON (filesystem) CASE WHEN used_percent > 90 THEN 'critical' ELSE 'warning' END AS severity,
@@ -223,7 +223,8 @@ FROM (SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			haops_internal.msg_join(', ', haops_internal.msg(state),
 				haops_internal.msg('transaction.open', date_trunc('second', xact_age)),
 				CASE WHEN holds_horizon THEN haops_internal.msg('transaction.keeps_rows') END),
-			haops_internal.msg_join(': ', haops_internal.msg(r.note), left(haops_internal.without_strings(query), 100)))
+			haops_internal.msg_join(': ', haops_internal.msg(r.note), CASE WHEN haops_internal.is_reported(database)
+				THEN left(haops_internal.without_values(query, state = 'idle in transaction'), 100) END))
 				AS finding,
 		r.statement AS fix, NULL AS undo, extract(epoch FROM xact_age) AS weight
 	FROM (SELECT *, row_number() OVER (ORDER BY has_written AND state LIKE 'idle in%' DESC NULLS LAST, state_age DESC)

@@ -151,26 +151,14 @@ COMMENT ON FUNCTION haops_internal.names_that_fit(text[]) IS
 'the first ones of these quoted names, as many as a fix of 600 characters holds; NULL: none';
 GRANT EXECUTE ON FUNCTION haops_internal.names_that_fit(text[]) TO pg_monitor, haops_operator;
 
-CREATE FUNCTION haops_internal.without_strings(statement text) RETURNS text
-LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
-SET search_path = pg_catalog, pg_temp
-SET standard_conforming_strings = on
-AS $body$
-	SELECT regexp_replace(regexp_replace(statement, '(''|\$([^$0-9\s][^$\s]*)?\$|;\s*set\s).*', '...', 'i'),
-		'^((?:\s|/[*](?:[^*]|[*]+[^*/])*[*]+/|--[^\n]*\n)*(?:set|alter\s+(?:system|role|user|database))\s'
-		'[^=.]*[.][^=\s]*\s*(?:=|\mto\M\s?)).*', '\1...', 'i')
-$body$;
-COMMENT ON FUNCTION haops_internal.without_strings(text) IS
-'a statement up to its first string, which may be a password: for what is handed to others';
-GRANT EXECUTE ON FUNCTION haops_internal.without_strings(text) TO pg_monitor, haops_operator;
-
 CREATE FUNCTION haops_internal.without_secret(name text, value text) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT CASE WHEN value <> '' AND name <> 'password_encryption'
-		AND name ~* 'passw|secret|token|key|_command|conninfo|replication_options|pg_haops[.]on_|url' THEN '...'
-			ELSE value END
+		AND (name ~* 'pass|pwd|secret|token|key|credential|salt|conninfo|url'
+			OR name ~* '_command|replication_options|pg_haops[.]on_'
+			OR value ~* 'password=|://.*:.*@') THEN '...' ELSE value END
 $$;
 COMMENT ON FUNCTION haops_internal.without_secret(text, text) IS
 'the value of a setting, unless it may hold a password: for what is handed to others';

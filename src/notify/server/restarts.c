@@ -39,7 +39,7 @@ note_killed_process(ErrorData *error)
 		at += strcspn(at, HA_TOKEN_DIGITS);
 		at += strspn(at, HA_TOKEN_DIGITS);
 		killing_signal = strtol(at + strcspn(at, HA_TOKEN_DIGITS), NULL, 10);
-		ha_redact(colon != NULL ? colon + 1 : "", false, statement, sizeof(statement));
+		ha_redact(colon != NULL ? colon + 1 : "", HA_REDACT_UNCHECKED, statement, sizeof(statement));
 		ha_abridge(statement, STATEMENT_BYTES);
 	}
 	if (prev_emit_log_hook != NULL)

@@ -41,7 +41,8 @@ AS $sections$ VALUES
 	SELECT date_trunc('second', starts_at)::text AS "time", haops_internal.msg(severity) AS severity,
 		haops_internal.report_alert(alert_id, summary) AS message, date_trunc('second', lasted)::text AS duration,
 		rule, severity AS level
-	FROM haops.alert_history WHERE coalesce(ended_at, now()) > $4 AND starts_at <= $5 ORDER BY starts_at DESC $q$),
+	FROM haops.alert_history WHERE coalesce(ended_at, now()) > $4 AND starts_at <= $5
+		AND (NOT labels ? 'database' OR haops_internal.is_reported(labels ->> 'database')) ORDER BY starts_at DESC $q$),
 (35, 'section.findings', false, $q$
 	SELECT 'alerts' AS "check", severity, haops_internal.msg('object.alert', rule) AS object,
 		haops_internal.report_alert(alert_id, summary) AS finding,
@@ -49,6 +50,7 @@ AS $sections$ VALUES
 			ELSE haops_internal.msg('why.alert_firing') END AS why,
 		alert_id::text AS about, rule, coalesce(labels ->> 'database', current_database()) AS alert_database
 	FROM haops.alerts WHERE fired_at IS NOT NULL
+		AND (NOT labels ? 'database' OR haops_internal.is_reported(labels ->> 'database'))
 	UNION ALL SELECT *, NULL, NULL, NULL FROM (
 	SELECT 'alerts', 'warning', to_jsonb(text 'pg_haops.monitor'), haops_internal.msg('report.no_rules'),
 		haops_internal.msg('why.no_alerts')
@@ -104,8 +106,9 @@ AS $sections$ VALUES
 	FROM haops.connection_history($6, $5) ORDER BY peak DESC, mean DESC LIMIT 10 $q$),
 (80, 'section.blockers', true, $q$
 	SELECT pid, application, blocked, date_trunc('second', longest_wait)::text AS duration,
-		haops_internal.report_statement(query) AS statement
-	FROM haops.blockers $q$),
+		haops_internal.report_statement(haops_internal.without_values(query, state = 'idle in transaction'))
+			AS statement
+	FROM haops.blockers WHERE haops_internal.is_reported(database) $q$),
 (82, 'section.gaps', false, $q$
 	SELECT member, date_trunc('second', since)::text AS "time", date_trunc('second', until - since)::text AS duration,
 		haops_internal.msg('gap.' || replace(missing, ' ', '_')) AS kind,
@@ -138,7 +141,7 @@ AS $sections$ VALUES
 				upper(left(what, 1)) || substr(what, 2) || '. ' || coalesce(cause, ''), since),
 			'zh', haops_internal.with_statements(what_zh || '。' || coalesce(cause_zh, ''), since)) AS message,
 		haops_internal.remedy_in(database, remedy) AS fix, nullif(queryid, 0)::text AS queryid
-	FROM haops_internal.slowdowns($6, $5) ORDER BY added_s DESC LIMIT 5 $q$),
+	FROM haops_internal.slowdowns($6, $5) WHERE haops_internal.is_reported(database) ORDER BY added_s DESC LIMIT 5 $q$),
 (92, 'section.slower', false, $q$
 	SELECT * FROM haops_internal.report_slower($6, $5) $q$),
 (93, 'section.plan_changes', false, $q$
@@ -188,8 +191,7 @@ AS $sections$ VALUES
 	ORDER BY d.filesystem, length(d.path) $q$),
 (118, 'section.growth', false, $q$
 	SELECT database, format('%I.%I', schema, "table") AS name, growth_bytes, bytes_before, bytes
-	FROM haops.table_growth($6, $5) WHERE growth_bytes > 0 AND (database = $3 OR $3 IS NULL)
-	ORDER BY growth_bytes DESC LIMIT 10 $q$),
+	FROM haops.table_growth($6, $5) WHERE growth_bytes > 0 ORDER BY growth_bytes DESC LIMIT 10 $q$),
 (120, 'section.tables', false, $q$
 	SELECT format('%I.%I', n.nspname, t.relname) AS name, sum(rows_estimated) AS rows,
 		pg_size_pretty(sum(total_bytes)) AS size, sum(total_bytes) / nullif(sum(sum(total_bytes)) OVER (), 0) AS share
@@ -338,6 +340,18 @@ GRANT EXECUTE ON FUNCTION haops_internal.report_section(integer, json, jsonb),
 	haops_internal.report_object_queries(json), haops_internal.report_object_results(json),
 	haops_internal.report_object_rows(json) TO pg_monitor, haops_operator;
 
+-- The caller has a SET clause for the setting, which ends the limit. See runtime/server/report_scope.h.
+CREATE FUNCTION haops_internal.report_limit_to(previous json, of_database text) RETURNS text
+LANGUAGE sql VOLATILE STRICT PARALLEL UNSAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT nullif(set_config('haops_report.database', CASE previous #>> '{request,scope}'
+		WHEN 'all' THEN coalesce(previous #>> '{request,only}', '') ELSE of_database END, true), '')
+$$;
+COMMENT ON FUNCTION haops_internal.report_limit_to(json, text) IS
+'leaves other databases out from now on, if the report is on one; returns its name';
+GRANT EXECUTE ON FUNCTION haops_internal.report_limit_to(json, text) TO pg_monitor, haops_operator;
+
 -- A section that fails says why. Alerts, backups and drills are kept in pg_haops.database: that gives them to the
 -- report of another one.
 CREATE FUNCTION haops_internal.report_rows(previous json, of_database text) RETURNS jsonb
@@ -349,6 +363,7 @@ SET quote_all_identifiers = off
 SET jit = off
 SET max_parallel_workers_per_gather = 0
 SET lock_timeout = '1s'
+SET haops_report.database = ''
 AS $$
 DECLARE
 	own pg_catalog.text := (SELECT m.member FROM haops_internal.data_members() m WHERE m.this_server);
@@ -361,6 +376,7 @@ DECLARE
 	period_from pg_catalog.timestamptz := previous #>> '{request,from}';
 	period_to pg_catalog.timestamptz := coalesce((previous #>> '{request,to}')::timestamptz, clock_timestamp());
 	history_from pg_catalog.timestamptz := coalesce(period_from, now() - interval '7 days');
+	only_database pg_catalog.text := haops_internal.report_limit_to(previous, of_database);
 	statements pg_catalog.json;
 	section pg_catalog.record;
 	found_rows pg_catalog.json;
@@ -387,16 +403,14 @@ BEGIN
 				obstacle := haops_internal.msg('report.statements_not_loaded');
 			ELSIF section.number = ANY (of_statements) THEN
 				statements := coalesce(statements,
-					haops_internal.report_statements(history_from, period_to, period_from IS NULL,
-						CASE WHEN scope <> 'all' THEN of_database ELSE previous #>> '{request,only}' END));
+					haops_internal.report_statements(history_from, period_to, period_from IS NULL));
 				obstacle := haops_internal.report_statements_obstacle(statements, period_from IS NULL);
 			END IF;
 			IF obstacle IS NULL THEN
 				EXECUTE format('SELECT coalesce(json_agg(r), ''[]'') FROM (SELECT * FROM (%s) q LIMIT 200) r',
 					section.query)
 				INTO found_rows USING coalesce((previous ->> 'time')::timestamptz, now() - interval '7 days'),
-					previous -> 'free' -> own,
-					CASE WHEN scope <> 'all' THEN of_database ELSE previous #>> '{request,only}' END,
+					previous -> 'free' -> own, only_database,
 					coalesce(period_from, coalesce(previous ->> 'unread_since', previous ->> 'time')::timestamptz,
 						history_from), period_to, history_from, statements, period_from, previous -> 'sections';
 			END IF;
@@ -431,6 +445,7 @@ SET datestyle = 'ISO'
 SET quote_all_identifiers = off
 SET jit = off
 SET lock_timeout = '1s'
+SET haops_report.database = ''
 AS $$
 	SELECT json_build_object('member', (SELECT m.member FROM haops_internal.data_members() m WHERE m.this_server),
 		'leads', NOT pg_is_in_recovery(), 'sections', r.sections,
@@ -475,7 +490,8 @@ AS $$
 					AND o.object IN (SELECT path FROM haops.disk_space)) AS g (path, finding)) i))
 	FROM (SELECT CASE previous #>> '{request,scope}'
 		WHEN 'objects' THEN haops_internal.report_object_rows(previous #> '{request,statements}')
-		ELSE haops_internal.report_rows(previous, current_database()) END) AS r (sections)
+		ELSE haops_internal.report_rows(previous, current_database()) END,
+		haops_internal.report_limit_to(previous, current_database())) AS r (sections)
 $$;
 COMMENT ON FUNCTION haops_internal.report_part(json) IS 'the figures and findings of this server';
 

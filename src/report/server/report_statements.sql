@@ -1,16 +1,16 @@
 -- report_statements.sql: chooses the statements that a report lists, and those that it plans.
 
--- Comments go first, because the quotes of a sqlcommenter tag would pass for the start of a string.
+-- The text is from the history or from pg_stat_statements. That of a session has passed without_values() before.
 CREATE FUNCTION haops_internal.report_statement(query text) RETURNS text
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT haops_internal.abridge(haops_internal.without_strings(haops_internal.abridge(query, 2147483647)), 300)
+	SELECT haops_internal.abridge(haops_internal.without_values(query, true), 300)
 $$;
 COMMENT ON FUNCTION haops_internal.report_statement(text) IS
-'a statement as a report shows it: short, without comments, and up to its first string';
+'a statement as a report shows it: short, and without values and comments';
 
--- The plan of a statement with a string, or the error of planning it, would have the values that follow the string.
+-- The plan of a statement with a constant, or the error of planning it, would have that value.
 CREATE FUNCTION haops_internal.report_no_plan(query text) RETURNS jsonb
 LANGUAGE sql STABLE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
@@ -18,16 +18,16 @@ SET standard_conforming_strings = on
 AS $$
 	SELECT haops_internal.msg(CASE WHEN bare IS NULL THEN 'plan.no_text'
 		WHEN bare !~* '^[ (]*(select|with|update|delete|merge|insert.*\mselect)\M' THEN 'plan.other_kind'
-		WHEN bare <> haops_internal.without_strings(bare) THEN 'plan.has_string' END)
+		WHEN bare <> haops_internal.without_values(bare, true) THEN 'plan.has_constant' END)
 	FROM haops_internal.abridge(query, 2147483647) AS bare
 $$;
 COMMENT ON FUNCTION haops_internal.report_no_plan(text) IS 'why a report does not plan this text; NULL: it does';
 
 -- The counters of pg_stat_statements have what is not sampled yet, but know only this server. With with_counters, a
--- statement has the figures of the source that has seen more of it. Those of of_database are planned; NULL: of all.
+-- statement has the figures of the source that has seen more of it.
 -- The history cuts a text at 4000 bytes, where an ORM may still be listing columns, so the longest text is taken.
-CREATE FUNCTION haops_internal.report_statements("from" timestamptz, "to" timestamptz, with_counters boolean,
-	of_database text) RETURNS json
+CREATE FUNCTION haops_internal.report_statements("from" timestamptz, "to" timestamptz, with_counters boolean)
+RETURNS json
 LANGUAGE plpgsql VOLATILE PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
@@ -48,13 +48,13 @@ BEGIN
 				FROM haops.statement_activity("from", "to") WHERE has_history GROUP BY 1, 2, 3, 4
 				UNION ALL
 				SELECT database, "user", queryid, toplevel IS NOT false, calls, total_ms, query FROM counter
-				WHERE has_counters AND database IS NOT NULL) AS s
+				WHERE has_counters AND database IS NOT NULL AND haops_internal.is_reported(database)) AS s
 			WHERE "user" !~ '^haops_(alerts|worker|replicator|backup)$'
 			ORDER BY database, "user", queryid, toplevel, total_ms DESC),
 		planned AS (
 			SELECT haops_internal.report_statement(query) AS statement, datid, "user", queryid
 			FROM (SELECT d.oid AS datid, "user", queryid, max(query) AS query
-				FROM cost JOIN pg_database d ON d.datname = database WHERE of_database IS NULL OR database = of_database
+				FROM cost JOIN pg_database d ON d.datname = database
 				GROUP BY 1, 2, 3
 				ORDER BY "user" IN (SELECT oid::regrole::text FROM pg_roles WHERE rolsuper), sum(total_ms) DESC
 				OFFSET 0) AS c
@@ -68,16 +68,14 @@ BEGIN
 				CASE WHEN NOT EXISTS (SELECT FROM planned p
 						WHERE (p.datid, p."user", p.queryid) = (d.oid, c."user", c.queryid))
 					THEN coalesce(haops_internal.report_no_plan(query), haops_internal.msg(CASE
-						WHEN d.oid IS NULL THEN 'plan.database_gone'
-						WHEN database <> of_database THEN 'plan.other_database'
-							ELSE 'plan.too_many' END)) END AS no_plan
+						WHEN d.oid IS NULL THEN 'plan.database_gone' ELSE 'plan.too_many' END)) END AS no_plan
 			FROM (TABLE cost ORDER BY total_ms DESC LIMIT 10) AS c LEFT JOIN pg_database d ON d.datname = database
 			ORDER BY c.total_ms DESC)
 		SELECT json_build_object('listed', (SELECT coalesce(json_agg(l), '[]') FROM listed l),
 			'planned', (SELECT coalesce(json_agg(p), '[]') FROM planned p)));
 END
 $$;
-COMMENT ON FUNCTION haops_internal.report_statements(timestamptz, timestamptz, boolean, text) IS
+COMMENT ON FUNCTION haops_internal.report_statements(timestamptz, timestamptz, boolean) IS
 'the costliest statements of all members in a period';
 
 CREATE FUNCTION haops_internal.report_planned(statements json,
@@ -111,6 +109,6 @@ COMMENT ON FUNCTION haops_internal.report_statements_obstacle(json, boolean) IS
 'why the report cannot list statements; NULL: it can';
 
 GRANT EXECUTE ON FUNCTION haops_internal.report_statement(text), haops_internal.report_no_plan(text),
-	haops_internal.report_statements(timestamptz, timestamptz, boolean, text),
+	haops_internal.report_statements(timestamptz, timestamptz, boolean),
 	haops_internal.report_planned(json), haops_internal.report_statements_obstacle(json, boolean)
 	TO pg_monitor, haops_operator;

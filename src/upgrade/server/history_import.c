@@ -77,7 +77,7 @@ add_row(Import *import, HeapTuple tuple)
 		char *label = SPI_getvalue(tuple, SPI_tuptable->tupdesc, column++);
 
 		if (label != NULL && import->block.kind == HA_ACTIVITY_TEXTS)
-			row.label[i] = ha_recorder_query(label, MyDatabaseId, HA_TEXT_FROM_STATEMENTS);
+			row.label[i] = ha_recorder_query(label, MyDatabaseId, HA_REDACT_NORMALIZED);
 		else
 			row.label[i] = label != NULL ? ha_encoding_name_to_utf8(label, MyDatabaseId) : NULL;
 	}

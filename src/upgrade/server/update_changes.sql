@@ -18,6 +18,9 @@ DROP FUNCTION IF EXISTS haops_internal.legacy_rule_inhibitors, haops_internal.le
 	haops_internal.legacy_rules_forward, haops_internal.legacy_rules_refresh;
 DROP VIEW IF EXISTS haops_internal.legacy_rule_name;
 
+DROP FUNCTION IF EXISTS haops_internal.without_strings,
+	haops_internal.report_statements(timestamptz, timestamptz, boolean, text);
+
 -- These are removed.
 CALL haops_update.set_aside('haops.alert_delivery', 'haops.index_usage_member', 'haops.inspect_checks', 'haops.roles');
 

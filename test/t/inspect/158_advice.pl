@@ -205,8 +205,8 @@ $server->sql_or_error('n1', $_)
   for 'CREATE UNIQUE INDEX CONCURRENTLY odd ON loose ((k % 2))', 'REINDEX INDEX CONCURRENTLY odd';
 is(sql("SELECT string_agg(state, ' ' ORDER BY index) FROM haops.invalid_indexes"), 'failed leftover',
 	'a repair that fails is not repaired itself');
-is(sql(q{SELECT haops_internal.without_strings(s) FROM (VALUES ($$ALTER ROLE a PASSWORD 'x'$$), ('DO $a$ x $a$'),
-	('SELECT $1,$2')) v (s)}), "ALTER ROLE a PASSWORD ...\nDO ...\nSELECT \$1,\$2", 'a report has no strings');
+is(sql(q{SELECT haops_internal.without_values(s, false) FROM (VALUES ($$ALTER ROLE a PASSWORD 'x'$$), ('DO $a$ x $a$'),
+	('SELECT $1,$2')) v (s)}), "ALTER ROLE a PASSWORD ?\nDO ?\nSELECT \$1,\$2", 'a report has no strings');
 
 # ---- What others name or write runs nowhere ----
 

@@ -66,7 +66,7 @@ like(join(' ', sort map { $_->{name} } @{ $json->{not_checked} }), qr/^client_au
 like(sql(q{SELECT haops.report('markdown', 'en', haops_internal.report_write('[{"member": "n2", "error": "none"}]',
 	'{"time": "2020-01-01", "findings": []}', 'markdown', 'en'))}), qr/switchover: /,
 	'events that a report could not read are in the next one');
-is(sql(q{SELECT haops_internal.without_strings('/* a */ SET "app.key" TO "x"')}), '/* a */ SET "app.key" TO ...',
+is(sql(q{SELECT haops_internal.without_values('/* a */ SET "app.key" TO "x"', true)}), 'SET "app.key" TO ?',
 	'so may a setting');
 like(sql(q{SET timezone = 'XXX-99'; SELECT haops.report('json')::json ->> 'time'}), qr/\+00$/,
 	'a time that can be read');

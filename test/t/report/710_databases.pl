@@ -144,7 +144,7 @@ subtest 'statements of applications' => sub {
 	unlike($report, qr/hunter2/, 'and is not shown');
 	like($report, qr/^\| CREATE TABLE person.*only statements that search tables/m,
 		'a statement without a plan says why');
-	like($report, qr/^> SELECT pg_sleep.*\n\n- no plan: the text has a string constant/m, 'so does one with a string');
+	like($report, qr/^> SELECT pg_sleep.*\n\n- no plan: the text has a constant/m, 'so does one with a string');
 };
 
 # The statement also sleeps once its index is gone, so that it adds a second on any machine.

@@ -199,7 +199,9 @@ constants_are_removed(void **state)
 		{"SET app.token TO \"pw\", pw; UPDATE t SET a = b", "SET app.token TO ?; UPDATE t SET a = b"},
 		{"ALTER ROLE r SET a.b=pw", "ALTER ROLE r SET a.b=?"},
 		{"DO $a$ $$ pw $$ $a$; TABLE a$b$c", "DO ?; TABLE a$b$c"},
-		{"SELECT \"it's\", 'cut off", "SELECT \"it's\", ?"},
+		{"TABLE \"it's\", 'cut off", "TABLE \"it's\", ?"},
+		{"UPDATE \"t\" SET \"a\" = \"pw\" || \"t\".\"b\"", "UPDATE \"t\" SET \"a\" = ? || \"t\".\"b\""},
+		{"SELECT \"pw\" IS DISTINCT FROM \"pw\"", "SELECT ? IS DISTINCT FROM ?"},
 		{"SELECT E'a\\' pw', 1", "SELECT E?"},
 	};
 	char text[40];
@@ -207,13 +209,15 @@ constants_are_removed(void **state)
 	(void) state;
 	for (size_t i = 0; i < sizeof(sample) / sizeof(sample[0]); i++)
 	{
-		ha_redact(sample[i][0], false, text, sizeof(text));
+		ha_redact(sample[i][0], HA_REDACT_UNCHECKED, text, sizeof(text));
 		assert_string_equal(text, sample[i][1]);
 	}
-	ha_redact("/* tag */ (select 'pw' ORDER BY 1) LIMIT $1", true, text, sizeof(text));
-	assert_string_equal(text, "/* tag */ (select ? ORDER BY 1) LIMIT $");
-	ha_redact("SELECT 4000 INTO t ORDER BY 1 DESC, 2", true, text, sizeof(text));
+	assert_false(ha_redact("/* pw */ (select\n\t\"a\" ORDER BY 1) -- pw", HA_REDACT_NORMALIZED, text, sizeof(text)));
+	assert_string_equal(text, "(select\n\t\"a\" ORDER BY 1)");
+	assert_true(ha_redact("SELECT 4000 INTO t ORDER BY 1 DESC, 2", HA_REDACT_NORMALIZED, text, sizeof(text)));
 	assert_string_equal(text, "SELECT ? INTO t ORDER BY 1 DESC, 2");
+	assert_int_equal(ha_redact_known_by_query_id("TABLE a; -- one", 1), HA_REDACT_ANALYZED);
+	assert_int_equal(ha_redact_known_by_query_id("TABLE a; SELECT \"pw\"", 1), HA_REDACT_UNCHECKED);
 }
 
 static void

@@ -126,7 +126,7 @@ describe_session(const PgBackendStatus *status, const char **label)
 	label[HA_LABEL_USER] = ha_recorder_user(status->st_userid, status->st_databaseid);
 	label[HA_LOCK_APPLICATION] = ha_backend_application(status);
 	label[HA_LOCK_CLIENT] = family != AF_UNSPEC ? pstrdup(host) : NULL;
-	label[HA_LOCK_QUERY] = ha_recorder_query(status->st_activity_raw, status->st_databaseid, HA_TEXT_FROM_SESSION);
+	label[HA_LOCK_QUERY] = ha_recorder_session_query(status);
 	if (status->st_state == STATE_IDLEINTRANSACTION || status->st_state == STATE_IDLEINTRANSACTION_ABORTED)
 		label[HA_LOCK_STATE] = "idle in transaction";
 	else
@@ -216,8 +216,7 @@ describe_group(const Blocker *blocker, const HaLockWait *cause, const PgBackendS
 		return group;
 	label[HA_LOCK_WAITER_USER] = ha_recorder_user(waiter->st_userid, waiter->st_databaseid);
 	label[HA_LOCK_WAITER_APPLICATION] = ha_backend_application(waiter);
-	label[HA_LOCK_WAITER_QUERY] = ha_recorder_query(waiter->st_activity_raw, waiter->st_databaseid,
-													HA_TEXT_FROM_SESSION);
+	label[HA_LOCK_WAITER_QUERY] = ha_recorder_session_query(waiter);
 	for (int i = HA_LOCK_TYPE; i <= HA_LOCK_WAITER_QUERY; i++)
 	{
 		if (label[i] != NULL)

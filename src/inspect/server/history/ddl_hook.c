@@ -87,7 +87,7 @@ remember(const PlannedStmt *statement, const char *text)
 	}
 	uncommitted_count = Min(uncommitted_count + 1, UNCOMMITTED_MAX);
 	uncommitted[uncommitted_count - 1].subtransaction = GetCurrentSubTransactionId();
-	ha_inbox_describe(&uncommitted[uncommitted_count - 1].report, HA_ACTIVITY_DDL, own_text);
+	ha_inbox_describe(&uncommitted[uncommitted_count - 1].report, HA_ACTIVITY_DDL, own_text, HA_REDACT_ANALYZED);
 	pfree(own_text);
 }
 

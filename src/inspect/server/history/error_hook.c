@@ -10,6 +10,7 @@
 #include "inspect/server/history/inbox.h"
 #include "libpq/libpq-be.h"
 #include "tcop/tcopprot.h"
+#include "mb/pg_wchar.h"
 
 /* PostgreSQL's messages of these classes name objects and limits. Values are in their details, which are not kept. */
 static bool
@@ -31,13 +32,42 @@ has_only_names(int sqlerrcode)
 	}
 }
 
+/* PostgreSQL counts characters from 1, and has 0 for an unknown position. */
+static size_t
+offset_of(const char *statement, int position)
+{
+	if (position <= 0)
+		return strlen(statement);
+	return (size_t) pg_mbcharcliplen(statement, (int) strlen(statement), position - 1);
+}
+
+/*
+ * A value in double quotes, or without quotes, fails as a column that does not exist. A message with a second argument
+ * names the table, too, and is about a real column name.
+ */
+static bool
+may_name_value(const ErrorData *error, const char *statement)
+{
+	int position = error->cursorpos;
+
+	if (error->sqlerrcode != ERRCODE_UNDEFINED_COLUMN || error->message_id == NULL ||
+		strchr(error->message_id, '%') != strrchr(error->message_id, '%'))
+		return false;
+	if (error->internalquery != NULL)
+	{
+		statement = error->internalquery;
+		position = error->internalpos;
+	}
+	return statement == NULL || !ha_redact_is_name_at(statement, offset_of(statement, position));
+}
+
 /* RAISE and foreign servers pass their whole text as one argument, so nothing of it is known to be free of values. */
 static void
-describe_message(const ErrorData *error, HaInboxEntry *report)
+describe_message(const ErrorData *error, const char *statement, HaInboxEntry *report)
 {
 	if (error->message_id == NULL || error->message == NULL || strchr(error->message_id, ' ') == NULL)
 		return;
-	if (has_only_names(error->sqlerrcode))
+	if (has_only_names(error->sqlerrcode) && !may_name_value(error, statement))
 		strlcpy(report->message, error->message, sizeof(report->message));
 	else if (error->sqlerrcode == ERRCODE_SYNTAX_ERROR && error->message_id[0] == '%')
 		strlcpy(report->message, "syntax error", sizeof(report->message));
@@ -70,7 +100,9 @@ describe_deadlock(const char *detail, HaInboxEntry *report)
 
 		if (number != 0 && number != MyProcPid && waits_for_lock(number))
 		{
-			ha_inbox_redact(pgstat_get_backend_current_activity((int) number, false), report->other_text);
+			const char *other = pgstat_get_backend_current_activity((int) number, false);
+
+			ha_inbox_redact(other, HA_REDACT_UNCHECKED, report->other_text);
 			report->other_id = ha_inbox_text_id(report->other_text);
 			return;
 		}
@@ -89,16 +121,27 @@ failed_statement(void)
 		NULL;
 }
 
-/* After a wrong or missing quote, values look like names. So only what precedes the error and any string is kept. */
+/* Returns what precedes the error, and the first of the characters in `stops`. */
 static const char *
-well_formed_start(const char *statement, int position)
+start_of(const char *statement, int position, const char *stops)
 {
 	static char start[HA_INBOX_TEXT_SIZE];
-	size_t length = Min(strcspn(statement, "'"), sizeof(start) - sizeof(" ..."));
+	size_t length = Min(strcspn(statement, stops), offset_of(statement, position));
 
-	snprintf(start, sizeof(start), "%.*s ...", (int) (position > 0 ? Min(length, (size_t) position - 1) : length),
-			 statement);
+	snprintf(start, sizeof(start), "%.*s ...", (int) Min(length, sizeof(start) - sizeof(" ...")), statement);
 	return start;
+}
+
+/* After a wrong or missing quote, values look like names. So only the part before any value is kept. */
+static const char *
+trusted_part(const ErrorData *error, const char *statement)
+{
+	if (error->sqlerrcode == ERRCODE_SYNTAX_ERROR)
+		return start_of(statement, error->cursorpos, "'");
+	if (error->cursorpos > 0 && may_name_value(error, statement) &&
+		statement[offset_of(statement, error->cursorpos)] != '"')
+		return start_of(statement, error->cursorpos, "=<>(");
+	return statement;
 }
 
 /* The host stands in the place of a statement, which only the roles that may see addresses can read. */
@@ -119,13 +162,15 @@ ha_error_hook_report(const ErrorData *error)
 	if (!ha_inbox_is_open())
 		return;
 	statement = failed_statement();
-	if (statement != NULL && error->sqlerrcode == ERRCODE_SYNTAX_ERROR)
-		statement = well_formed_start(statement, error->cursorpos);
-	ha_inbox_describe(&report, HA_ACTIVITY_ERRORS, statement);
+	if (statement == NULL)
+		ha_inbox_describe(&report, HA_ACTIVITY_ERRORS, NULL, HA_REDACT_UNCHECKED);
+	else
+		ha_inbox_describe(&report, HA_ACTIVITY_ERRORS, trusted_part(error, statement),
+						  ha_redact_known_by_query_id(statement, (uint64) pgstat_get_my_query_id()));
 	if (ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION && statement == NULL)
 		describe_login(&report);
 	report.sqlerrcode = error->sqlerrcode;
-	describe_message(error, &report);
+	describe_message(error, statement, &report);
 	if (error->sqlerrcode == ERRCODE_T_R_DEADLOCK_DETECTED && error->detail_log != NULL && error->detail != NULL)
 		describe_deadlock(error->detail, &report);
 	ha_inbox_put(&report);

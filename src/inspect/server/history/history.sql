@@ -25,11 +25,25 @@ LANGUAGE C STABLE STRICT PARALLEL RESTRICTED ROWS 100
 AS 'MODULE_PATHNAME', 'ha_api_history_texts';
 COMMENT ON FUNCTION haops_internal.history_texts IS 'the recorded texts of statements, if the caller may see them';
 
+CREATE FUNCTION haops_internal.is_reported(database text) RETURNS boolean
+LANGUAGE sql STABLE PARALLEL SAFE
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT coalesce(current_setting('haops_report.database', true), '') IN ('', database) IS true
+$$;
+COMMENT ON FUNCTION haops_internal.is_reported IS 'false while a report on another single database is written';
+
 CREATE FUNCTION haops_internal.abridge(statement text, most integer) RETURNS text
 LANGUAGE C STABLE STRICT PARALLEL SAFE
 AS 'MODULE_PATHNAME', 'ha_api_abridge';
 COMMENT ON FUNCTION haops_internal.abridge IS
 'a statement on one line of so many bytes, with its tables and conditions';
+
+CREATE FUNCTION haops_internal.without_values(statement text, is_analyzed boolean) RETURNS text
+LANGUAGE C IMMUTABLE STRICT PARALLEL SAFE
+AS 'MODULE_PATHNAME', 'ha_api_without_values';
+COMMENT ON FUNCTION haops_internal.without_values IS
+'a statement without its values and comments; is_analyzed: its names are known to be names';
 
 CREATE FUNCTION haops_internal.with_statements(words text, at timestamptz) RETURNS text
 LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
@@ -134,6 +148,7 @@ COMMENT ON FUNCTION haops.session_history IS
 'shows the load of a period, as average active sessions, by wait event, statement, user, application and database';
 
 GRANT EXECUTE ON FUNCTION haops_internal.history, haops_internal.history_of, haops_internal.history_texts,
-	haops_internal.abridge, haops_internal.history_member, haops_internal.commit_history, haops.history_gaps,
-	haops.session_history TO pg_monitor, haops_operator;
+	haops_internal.abridge, haops_internal.without_values, haops_internal.history_member,
+	haops_internal.is_reported, haops_internal.commit_history, haops.history_gaps, haops.session_history
+	TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.history_export TO pg_monitor;

@@ -9,7 +9,6 @@
 #include "inspect/server/history/inbox.h"
 
 #include "access/xlog.h"
-#include "activity/pure/redact.h"
 #include "common/clock.h"
 #include "common/hashfn.h"
 #include "libpq/libpq-be.h"
@@ -59,15 +58,15 @@ copy_name(char name[NAMEDATALEN], const char *from)
 }
 
 void
-ha_inbox_redact(const char *statement, char text[HA_INBOX_TEXT_SIZE])
+ha_inbox_redact(const char *statement, HaRedaction known, char text[HA_INBOX_TEXT_SIZE])
 {
-	ha_redact(statement, false, text, HA_INBOX_TEXT_SIZE);
+	ha_redact(statement, known, text, HA_INBOX_TEXT_SIZE);
 	for (size_t length = strlen(text); length > 0 && strchr("; ", text[length - 1]) != NULL; length--)
 		text[length - 1] = '\0';
 }
 
 void
-ha_inbox_describe(HaInboxEntry *report, HaActivityKind kind, const char *statement)
+ha_inbox_describe(HaInboxEntry *report, HaActivityKind kind, const char *statement, HaRedaction known)
 {
 	memset(report, 0, HA_INBOX_KEY_SIZE);
 	report->kind = kind;
@@ -79,7 +78,7 @@ ha_inbox_describe(HaInboxEntry *report, HaActivityKind kind, const char *stateme
 	copy_name(report->database_name, MyProcPort->database_name);
 	copy_name(report->user_name, MyProcPort->user_name);
 	copy_name(report->application, application_name[0] != '\0' ? application_name : MyProcPort->application_name);
-	ha_inbox_redact(statement != NULL ? statement : "", report->text);
+	ha_inbox_redact(statement != NULL ? statement : "", known, report->text);
 	if (ha_redact_is_query(report->text))
 		report->id = (int64) pgstat_get_my_query_id();
 	report->has_query_id = report->id != 0;

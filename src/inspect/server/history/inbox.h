@@ -11,6 +11,7 @@
 
 #include "activity/pure/kind.h"
 #include "runtime/server/shmem.h"
+#include "activity/pure/redact.h"
 
 #define HA_INBOX_SLOTS 128
 #define HA_INBOX_TEXT_SIZE 2000
@@ -45,10 +46,10 @@ extern const HaShmemPart ha_inbox_shmem_part;
 extern bool ha_inbox_is_open(void);
 
 /* Describes this session and the statement, which may be NULL. Only a query is known by its query id. */
-extern void ha_inbox_describe(HaInboxEntry *report, HaActivityKind kind, const char *statement);
+extern void ha_inbox_describe(HaInboxEntry *report, HaActivityKind kind, const char *statement, HaRedaction known);
 
 /* The text of a statement as an entry has it. */
-extern void ha_inbox_redact(const char *statement, char text[HA_INBOX_TEXT_SIZE]);
+extern void ha_inbox_redact(const char *statement, HaRedaction known, char text[HA_INBOX_TEXT_SIZE]);
 
 /* The id of a statement that has no query id. */
 extern int64 ha_inbox_text_id(const char *redacted);

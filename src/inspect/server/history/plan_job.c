@@ -158,12 +158,10 @@ static const char *
 without_constants(const char *reason, const char *text)
 {
 	size_t size = strlen(text) + 2;
-	char *redacted = palloc(size);
 
-	ha_redact(text, true, redacted, size);
-	return strcmp(redacted, text) == 0 ?
-		reason :
-		"the reason could quote a constant of the statement, so only haops.explain() shows it";
+	if (ha_redact(text, HA_REDACT_NORMALIZED, palloc(size), size))
+		return "the reason could quote a constant of the statement, so only haops.explain() shows it";
+	return reason;
 }
 
 static void

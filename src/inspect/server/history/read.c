@@ -19,6 +19,7 @@
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
+#include "runtime/server/report_scope.h"
 
 #define STALE_US (60000 * HA_US_PER_MS)
 
@@ -105,6 +106,14 @@ query_of(FunctionCallInfo fcinfo, bool this_database)
 						  pstrdup(timestamptz_to_str(PG_GETARG_TIMESTAMPTZ(2)))));
 	if (restricted || this_database)
 		query.database_oid = psprintf("%u", MyDatabaseId);
+	if (ha_report_scope() != NULL && query.kind != HA_ACTIVITY_LOAD)
+	{
+		const char **labels = palloc0(HA_ACTIVITY_LABELS_MAX * sizeof(char *));
+
+		labels[HA_LABEL_DATABASE] = ha_report_scope();
+		query.labels = labels;
+	}
+
 	/* As in pg_stat_activity. */
 	if (restricted && query.kind == HA_ACTIVITY_LOCKS)
 		query.ignore_labels |= 1 << HA_LOCK_CLIENT | 1 << HA_LOCK_STATE | 1 << HA_LOCK_QUERY |

@@ -49,7 +49,7 @@ add_session(HaSheet *sheet, const PgBackendStatus *status)
 {
 	const volatile PGPROC *proc = BackendPidGetProc(status->st_procpid);
 	uint32 event = proc != NULL && !is_idle(status) ? proc->wait_event_info : 0;
-	char *query = ha_recorder_query(status->st_activity_raw, status->st_databaseid, HA_TEXT_FROM_SESSION);
+	char *query = ha_recorder_session_query(status);
 	int64 id = (int64) status->st_query_id;
 
 	ha_abridge(query, STATEMENT_BYTES);

@@ -96,7 +96,7 @@ record_session(const PgBackendStatus *status, uint32 event, int64 now_ms, int se
 
 	if (row.id == 0 || ha_recorder_wants_text(row.id, HA_TEXT_FROM_SESSION, costly))
 	{
-		char *query = ha_recorder_query(status->st_activity_raw, database, HA_TEXT_FROM_SESSION);
+		char *query = ha_recorder_session_query(status);
 
 		if (row.id == 0)
 			row.id = (int64) hash_bytes_extended((unsigned char *) query, (int) strlen(query), 0);

@@ -17,12 +17,14 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
+#include "runtime/server/report_scope.h"
 
 #define SHOWN_BYTES 160
 #define CACHED_MAX 64
 #define LEAST_BYTES 20
 
 HA_SQL_FUNCTION(ha_api_abridge);
+HA_SQL_FUNCTION(ha_api_without_values);
 HA_SQL_FUNCTION(ha_api_with_statements);
 
 /* haops_internal.abridge(statement text, most integer) */
@@ -33,6 +35,38 @@ ha_api_abridge(PG_FUNCTION_ARGS)
 
 	ha_abridge(statement, Max(PG_GETARG_INT32(1), LEAST_BYTES));
 	return CStringGetTextDatum(ha_encoding_from_utf8(statement));
+}
+
+/* haops_internal.without_values(statement text, is_analyzed boolean) */
+Datum
+ha_api_without_values(PG_FUNCTION_ARGS)
+{
+	const char *statement = TextDatumGetCString(PG_GETARG_DATUM(0));
+	size_t size = strlen(statement) + 1;
+	char *redacted = palloc(size);
+
+	ha_redact(statement, PG_GETARG_BOOL(1) ? HA_REDACT_NORMALIZED : HA_REDACT_UNCHECKED, redacted, size);
+	return CStringGetTextDatum(redacted);
+}
+
+/* A text does not say where it ran, but the rows that have its id do. */
+static bool
+ran_in(const char *database, HaActivityQuery statement)
+{
+	const char *labels[HA_ACTIVITY_LABELS_MAX] = {[HA_LABEL_DATABASE] = database};
+	bool found = false;
+
+	statement.labels = labels;
+	for (statement.kind = 0; !found && statement.kind < HA_ACTIVITY_KINDS; statement.kind++)
+	{
+		HaActivityResult result;
+
+		if (!ha_activity_layout[statement.kind].has_texts || !ha_activity_query(&statement, &result, HA_FAULT_IGNORED))
+			continue;
+		found = ha_activity_table_count(result.table) > 0;
+		ha_activity_table_free(result.table);
+	}
+	return found;
 }
 
 /* A history that cannot be read must not keep an alert from being sent, so that is no error. */
@@ -54,8 +88,10 @@ shown_text(int64_t id, int64 at_ms)
 	HaActivityTable *texts;
 	HaFault fault;
 
-	if (id == 0 || cache[slot].id == id)
-		return id != 0 ? cache[slot].text : NULL;
+	if (id == 0 || (ha_report_scope() != NULL && !ran_in(ha_report_scope(), period)))
+		return NULL;
+	if (cache[slot].id == id)
+		return cache[slot].text;
 	texts = ha_activity_texts(&period, &fault);
 	if (texts != NULL && ha_activity_text(texts, id) != NULL)
 		strlcpy(text, ha_activity_text(texts, id), sizeof(text));

@@ -112,7 +112,7 @@ record_text(const Datum *column, void *arg)
 		return;
 	if (wants_text(entry))
 		ha_recorder_text(ha_variants_id(key.id), HA_TEXT_FROM_STATEMENTS,
-						 ha_recorder_query(query, key.database, HA_TEXT_FROM_STATEMENTS), variants);
+						 ha_recorder_query(query, key.database, HA_REDACT_NORMALIZED), variants);
 	pfree(query);
 }
 

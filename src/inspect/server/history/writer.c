@@ -5,7 +5,6 @@
 
 #include "inspect/server/history/writer.h"
 
-#include "activity/pure/redact.h"
 #include "activity/query.h"
 #include "activity/segment.h"
 #include "activity/server/replicate.h"
@@ -51,12 +50,23 @@ ha_recorder_user(Oid user, Oid database)
 }
 
 char *
-ha_recorder_query(const char *query, Oid database, HaTextSource source)
+ha_recorder_query(const char *query, Oid database, HaRedaction known)
 {
 	char redacted[HA_RECORDER_TEXT_BYTES + 1];
 
-	ha_redact(query, source == HA_TEXT_FROM_STATEMENTS, redacted, sizeof(redacted));
+	ha_redact(query, known, redacted, sizeof(redacted));
 	return ha_encoding_to_utf8(redacted, database);
+}
+
+char *
+ha_recorder_session_query(const PgBackendStatus *status)
+{
+	HaRedaction known = ha_redact_known_by_query_id(status->st_activity_raw, (uint64) status->st_query_id);
+
+	/* A failure would have aborted the transaction. */
+	if (status->st_state == STATE_IDLEINTRANSACTION)
+		known = HA_REDACT_ANALYZED;
+	return ha_recorder_query(status->st_activity_raw, status->st_databaseid, known);
 }
 
 void

@@ -7,6 +7,8 @@
 #include "runtime/server/compat.h"
 #include "activity/table.h"
 #include "datatype/timestamp.h"
+#include "activity/pure/redact.h"
+#include "utils/backend_status.h"
 
 #define HA_RECORDER_TEXT_BYTES 4000
 #define HA_UNIX_EPOCH_MS ((POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * HA_DAY_MS)
@@ -26,7 +28,8 @@ ha_timestamp_of_ms(int64 ms)
 /* Labels; they need a transaction. What was dropped has its OID. */
 extern char *ha_recorder_database(Oid database);
 extern char *ha_recorder_user(Oid user, Oid database);
-extern char *ha_recorder_query(const char *query, Oid database, HaTextSource source);
+extern char *ha_recorder_query(const char *query, Oid database, HaRedaction known);
+extern char *ha_recorder_session_query(const PgBackendStatus *status);
 
 /* Fills in the member. */
 extern void ha_recorder_row(HaActivityKind kind, HaActivityRow *row);
