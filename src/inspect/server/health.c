@@ -28,7 +28,6 @@
 #include "utils/syscache.h"
 #include "utils/timestamp.h"
 
-HA_SQL_FUNCTION(ha_api_sequence_value);
 HA_SQL_FUNCTION(ha_api_filesystems);
 HA_SQL_FUNCTION(ha_api_temp_files_in);
 HA_SQL_FUNCTION(ha_api_setting_is_own);
@@ -95,74 +94,6 @@ ha_api_horizon_ignores(PG_FUNCTION_ARGS)
 		ha_row_put(fcinfo, &row);
 	}
 	return (Datum) 0;
-}
-
-/* ---- Sequences ---- */
-
-/* NULL: the value is in *value. */
-static const char *
-read_sequence(Relation rel, int64 *value)
-{
-	const char *reason = NULL;
-	Buffer buffer;
-	Page page;
-
-	if (rel->rd_rel->relkind != RELKIND_SEQUENCE)
-		return "sequence.wrong_kind";
-	if (RELATION_IS_OTHER_TEMP(rel))
-		return "sequence.other_session";
-	if (rel->rd_rel->relpersistence == RELPERSISTENCE_UNLOGGED && RecoveryInProgress())
-		return "sequence.unlogged";
-	if (RelationGetNumberOfBlocks(rel) == 0)
-		return "sequence.damaged";
-	buffer = ReadBuffer(rel, 0);
-	LockBuffer(buffer, BUFFER_LOCK_SHARE);
-	page = BufferGetPage(buffer);
-	if (PageIsNew(page) || PageGetMaxOffsetNumber(page) < FirstOffsetNumber ||
-		!ItemIdIsNormal(PageGetItemId(page, FirstOffsetNumber)))
-		reason = "sequence.damaged";
-	else
-	{
-		HeapTupleHeader tuple = (HeapTupleHeader) PageGetItem(page, PageGetItemId(page, FirstOffsetNumber));
-		Form_pg_sequence_data data = (Form_pg_sequence_data) ((char *) tuple + tuple->t_hoff);
-
-		*value = data->last_value;
-		/* After RESTART WITH it is as far as that says. */
-		reason = data->is_called || *value > 1 || *value < -1 ? NULL : "sequence.never_called";
-	}
-	UnlockReleaseBuffer(buffer);
-	return reason;
-}
-
-/* haops_internal.sequence_value(oid) */
-Datum
-ha_api_sequence_value(PG_FUNCTION_ARGS)
-{
-	Oid relid = PG_GETARG_OID(0);
-	const char *reason;
-	int64 value = 0;
-	TupleDesc desc;
-	Datum values[2];
-	bool nulls[2] = {true, false};
-
-	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
-		elog(ERROR, "return type must be a row type");
-	if (!ConditionalLockRelationOid(relid, AccessShareLock))
-		reason = "sequence.locked";
-	else
-	{
-		Relation rel = SearchSysCacheExists1(RELOID, ObjectIdGetDatum(relid)) ? try_relation_open(relid, NoLock) : NULL;
-
-		reason = rel != NULL ? read_sequence(rel, &value) : "sequence.gone";
-		if (rel != NULL)
-			relation_close(rel, NoLock);
-		UnlockRelationOid(relid, AccessShareLock);
-	}
-	values[0] = Int64GetDatum(value);
-	nulls[0] = reason != NULL;
-	values[1] = CStringGetTextDatum(reason != NULL ? reason : "");
-	nulls[1] = reason == NULL;
-	PG_RETURN_DATUM(HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls)));
 }
 
 /* ---- Settings ---- */

@@ -1,4 +1,4 @@
--- sequences.sql: how much of each sequence is used. The view waits for no lock; its C stands in health.c.
+-- sequences.sql: how much of each sequence is used. The view waits for no lock; its C stands in sequences.c.
 
 CREATE FUNCTION haops_internal.sequence_value(sequence oid, OUT last_value bigint, OUT reason text)
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
@@ -25,6 +25,39 @@ COMMENT ON FUNCTION haops_internal.column_in_children(oid, integer) IS
 'a column in those partitions and children of its table that a foreign key may reference';
 GRANT EXECUTE ON FUNCTION haops_internal.column_in_children(oid, integer) TO pg_monitor, haops_operator;
 
+CREATE FUNCTION haops_internal.key_follows_sequence(index oid, sequence oid) RETURNS boolean
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_key_follows_sequence';
+COMMENT ON FUNCTION haops_internal.key_follows_sequence(oid, oid) IS
+'whether a primary key has a value near the last one of a sequence';
+
+-- Where no key shows whom the sequence feeds, an integer key without a default may be the one.
+CREATE FUNCTION haops_internal.integer_key_of(sequence oid, OUT relid oid, OUT attnum smallint, OUT is_found boolean)
+RETURNS SETOF record
+LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED ROWS 1
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $$
+	WITH key AS MATERIALIZED (
+		SELECT i.indrelid, a.attnum, a.attlen = 4 AS is_integer,
+			haops_internal.key_follows_sequence(i.indexrelid, $1) AS follows
+		FROM pg_index i JOIN pg_attribute a ON (a.attrelid, a.attnum) = (i.indrelid, i.indkey[0])
+		JOIN pg_type y ON y.oid = a.atttypid AND y.typoutput IN ('int4out'::regproc, 'int8out'::regproc)
+		JOIN pg_class t ON t.oid = i.indrelid AND t.relpersistence = 'p'
+			AND t.relnamespace::regnamespace::text NOT IN ('haops', 'haops_internal')
+		WHERE i.indisprimary AND a.attidentity = '' AND NOT EXISTS (SELECT FROM pg_attrdef ad
+			JOIN pg_depend d ON (d.classid, d.objid) = (ad.tableoid, ad.oid)
+			JOIN pg_sequence s ON (d.refclassid, d.refobjid) = (t.tableoid, s.seqrelid)
+			WHERE (ad.adrelid, ad.adnum) = (a.attrelid, a.attnum)))
+	SELECT indrelid, attnum, true FROM key WHERE is_integer AND follows
+	UNION ALL
+	SELECT NULL, NULL, false FROM key HAVING bool_or(is_integer) AND NOT bool_or(follows)
+$$;
+COMMENT ON FUNCTION haops_internal.integer_key_of(oid) IS
+'the integer keys that the application fills from a sequence; one row of NULL if that is in doubt';
+GRANT EXECUTE ON FUNCTION haops_internal.key_follows_sequence(oid, oid), haops_internal.integer_key_of(oid)
+	TO pg_monitor, haops_operator;
+
 CREATE VIEW haops_internal.sequences AS
 	SELECT n.nspname AS schema, c.relname AS "sequence", c.oid AS relation,
 		CASE WHEN a.attnum IS NOT NULL THEN format('%I.%I.%I', tn.nspname, t.relname, a.attname) END AS "column",
@@ -41,9 +74,7 @@ CREATE VIEW haops_internal.sequences AS
 					AND i.indnkeyatts = 1 AND i.indkey[0] = a.attnum AND i.indpred IS NULL)
 					THEN haops_internal.msg('sequence.cycles_unique') ELSE haops_internal.msg('sequence.cycles') END
 			WHEN o.retired THEN haops_internal.msg('sequence.retired')
-			WHEN a.attnum IS NULL AND s.seqmax > 2147483647 AND s.seqincrement > 0
-				AND v.last_value BETWEEN 1610612736 AND 2200000000
-				THEN haops_internal.msg('sequence.unknown_column')
+			WHEN NOT k.is_found THEN haops_internal.msg('sequence.unknown_column')
 			WHEN r.restarted THEN haops_internal.msg('sequence.restarted')
 			WHEN s.seqincrement > 0 AND s.seqstart < -30000 AND v.last_value BETWEEN s.seqstart / 4 AND 0
 				THEN haops_internal.msg('sequence.nears_zero')
@@ -110,7 +141,12 @@ CREATE VIEW haops_internal.sequences AS
 		WHERE k.confrelid = f.relid AND k.conparentid = 0 AND i IS NOT NULL AND f.keys < 3)
 		SELECT relid, attnum, min(keys) = 0 AS fed FROM refers WHERE ends_first GROUP BY 1, 2
 		) AS used ON true
-	LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = used.relid AND a.attnum = used.attnum AND NOT a.attisdropped
+	CROSS JOIN LATERAL haops_internal.sequence_value(c.oid) AS v
+	LEFT JOIN LATERAL haops_internal.integer_key_of(CASE WHEN used.relid IS NULL AND s.seqmax > 2147483647
+		AND s.seqincrement > 0 AND v.last_value BETWEEN 1610612736 AND 2200000000 -- from 75 % of integer to its end
+		THEN c.oid END) AS k ON true
+	LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = coalesce(used.relid, k.relid)
+		AND a.attnum = coalesce(used.attnum, k.attnum) AND NOT a.attisdropped
 	LEFT JOIN pg_catalog.pg_class t ON t.oid = a.attrelid
 	LEFT JOIN pg_catalog.pg_namespace tn ON tn.oid = t.relnamespace
 	LEFT JOIN LATERAL ( -- a domain has the output function of its base type: int2out, int4out, numeric_out
@@ -118,8 +154,7 @@ CREATE VIEW haops_internal.sequences AS
 			WHEN 1702 THEN CASE WHEN m > 0 AND (m >> 16) - (m & 2047) BETWEEN 1 AND 18
 				THEN (10::numeric ^ ((m >> 16) - (m & 2047)))::bigint - 1 END END AS most
 		FROM pg_catalog.pg_type y, LATERAL (SELECT greatest(a.atttypmod, y.typtypmod) - 4) AS p (m)
-			WHERE y.oid = a.atttypid) AS w ON true
-	CROSS JOIN LATERAL haops_internal.sequence_value(c.oid) AS v
+			WHERE y.oid = coalesce(a.atttypid, CASE WHEN NOT k.is_found THEN 'integer'::regtype END)) AS w ON true
 	CROSS JOIN LATERAL ( -- OWNED BY is all that is left of it; a default that calls a function may still use it
 		SELECT CASE WHEN v.last_value IS NULL OR a.attnum IS NULL OR EXISTS (SELECT FROM pg_catalog.pg_depend d
 				WHERE (d.refclassid, d.refobjid) = (c.tableoid, c.oid) AND NOT EXISTS (

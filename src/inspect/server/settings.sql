@@ -10,14 +10,15 @@ COMMENT ON FUNCTION haops_internal.setting_is_own(text) IS
 'whether a setting belongs to one machine, as for pg_haops config diff';
 
 -- Left out are settings of a session and those that can contain a secret. A value that the monitor's own session has
--- brought along, or that pg_haops holds, says nothing: it is null. So is one from a file that stays out of backups.
+-- brought along, or that pg_haops holds, says nothing: it is null. So is one from a file that stays out of backups,
+-- and the limit that follows each member's disk.
 CREATE FUNCTION haops_internal.settings_query() RETURNS text
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT $query$
 		SELECT pg_catalog.json_object_agg(s.name, CASE WHEN s.source NOT IN ('client', 'override', 'user',
-			'database user') AND coalesce(s.sourcefile, '') NOT LIKE '%.unsaved.conf'
+			'database user') AND coalesce(s.sourcefile, '') !~ '([.]unsaved|/wal_limit)[.]conf$'
 			THEN s.reset_val END ORDER BY s.name)
 		FROM pg_catalog.pg_settings s
 		WHERE s.context <> 'internal' AND s.name !~ '^transaction_' AND s.name <> ALL (ARRAY[

@@ -207,6 +207,13 @@ ha_proc_lock_before(PGPROC *proc, int partition, PROCLOCK *last)
 #define ha_slot_user(slot) ((int) (slot)->active_pid)
 #endif
 
+/* This process has changed so many rows of the table, and not reported that yet. */
+#if PG_VERSION_NUM >= 160000
+#define ha_pending_changed_rows(relation) ((relation)->pgstat_info->counts.changed_tuples)
+#else
+#define ha_pending_changed_rows(relation) ((relation)->pgstat_info->t_counts.t_changed_tuples)
+#endif
+
 /* What the session's copy of the table of processes says of the n-th, from 1 on; see backend_status.h. */
 #if PG_VERSION_NUM >= 160000
 #define ha_backend_status(n) (&pgstat_get_local_beentry_by_index(n)->backendStatus)

@@ -245,14 +245,23 @@ is(sql("SELECT object FROM haops.inspect() WHERE finding ~ 'archives nothing'"),
 sql("CREATE UNLOGGED SEQUENCE fleeting; CREATE TABLE lasting (id int DEFAULT nextval('fleeting'))");
 is(sql("SELECT object FROM haops.inspect() WHERE finding ~ 'same values again'"), 'public.fleeting',
 	'an unlogged sequence of a logged table');
-is(sql("SELECT haops_internal.without_strings('begin; set local a.b = secret')"), 'begin...',
+is(sql("SELECT haops_internal.without_values('begin; set local a.b = secret', false)"), 'begin; set local a.b = ?',
 	'a setting in a later statement');
-is(sql("SET statement_timeout = '20 s'; SELECT haops_internal.without_strings(repeat('$_', 300000) || E'\\nset a.b=1')
-	> ''"), 't', "a long text of '$_' takes no long time") for ';--', '; ', ' ';
+is(sql("SET statement_timeout = '20 s'; SELECT haops_internal.without_values(repeat('$_', 300000)
+	|| E'\\nset a.b=1', false) > ''"), 't', "a long text of '$_' takes no long time") for ';--', '; ', ' ';
 
-sql("CREATE SEQUENCE own_hand; SELECT setval('own_hand', 2000000000)");
-is(sql("SELECT severity FROM haops.inspect() WHERE object = 'public.own_hand'"), 'not checked',
-	'a sequence without a column near the end of integer');
+subtest 'an application takes its keys from a sequence' => sub {
+	my $used = "SELECT \"column\", round(percent) FROM haops.sequences WHERE sequence = 'own_hand'";
+
+	sql("CREATE SEQUENCE own_hand; SELECT setval('own_hand', 2104000000)");
+	sql('CREATE TABLE entity (id int PRIMARY KEY); CREATE TABLE wide_entity (id bigint PRIMARY KEY)');
+	is(sql($used), '|98', 'an integer key without a default may be the one');
+	sql("INSERT INTO wide_entity VALUES (nextval('own_hand'))");
+	is(sql($used), '|0', 'unless a wider key has its values');
+	sql("INSERT INTO entity VALUES (nextval('own_hand'))");
+	is(sql($used), 'public.entity.id|98', 'a key that has them is named');
+	is(sql("SELECT severity FROM haops.inspect() WHERE object = 'public.entity.id'"), 'critical', 'and is a finding');
+};
 sql('CREATE INDEX ON lasting USING brin (id)') for 1, 2;
 like(sql(q{SELECT warnings FROM haops.redundant_indexes WHERE "table" = 'lasting'}), qr/may have degraded/,
 	'twins of BRIN');

@@ -24,6 +24,7 @@
 #include "runtime/server/intervals.h"
 #include "storage/ipc.h"
 #include "runtime/server/monitor_transaction.h"
+#include "inspect/server/monitor/lost_statistics.h"
 
 #define LATE_MS 5000 /* a sample that comes later does not stand for the time in between */
 #define LAST_MOMENT_MS 977
@@ -174,6 +175,7 @@ ha_recorder_turn(void)
 		flush_connections(now_ms);
 		ha_plans_poll(now_ms);
 		ha_table_sizes_poll(now_ms);
+		ha_lost_statistics_poll();
 		finish_interval(now_ms);
 		ha_recorder_replicate(now_ms);
 	}
