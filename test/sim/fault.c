@@ -221,6 +221,8 @@ strike_network(SimWorld *w, SimFault fault)
 
 /* ---- Faults of processes ---- */
 
+#define UNLOGGED_SEEDS 4 /* In one of so many schedules the leader has rows in unlogged tables (R65). */
+
 void
 sim_fault_end_server(SimWorld *w, SimHost *h, bool cleanly)
 {
@@ -229,6 +231,8 @@ sim_fault_end_server(SimWorld *w, SimHost *h, bool cleanly)
 						 sim_chance(w, 200) ? HA_RESIGN_WAL_BROKEN :
 											  HA_RESIGN_POSTMASTER_DIED};
 
+	if (cleanly && w->setup.is_auto && w->seed % UNLOGGED_SEEDS == 0)
+		event.reason = HA_RESIGN_RESTARTING;
 	if (h->witness)
 	{
 		if (cleanly && !sim_is_etcd(w, h) && sim_worker_awake(w, h))

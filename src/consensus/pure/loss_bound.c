@@ -204,6 +204,7 @@ ha_loss_resigned(HaNode *node, const HaMessage *m)
 	if (!wait->resigned)
 		wait->since_us = node->now.boot_us;
 	wait->resigned = true;
+	wait->for_restart = m->primary;
 	wait->leader_lsn = m->position.lsn;
 	if (m->received_lsn != 0)
 		wait->word = (HaLeadersWord){m->version, {m->term, m->received_lsn}};
@@ -350,6 +351,19 @@ note_synchronous_term(HaNode *node)
 		node->synchronous_term = config->version.term;
 }
 
+/* R65: a shutdown can take minutes, and its WAL senders end last. The time for the restart counts from then. */
+static void
+wait_for_restart(HaNode *node)
+{
+	HaLossWait *wait = &node->wait;
+
+	if (!wait->for_restart)
+		return;
+	node->yield_us = node->now.boot_us;
+	wait->for_restart = node->pg.receiver_running &&
+		node->now.boot_us - wait->since_us < WAIT_TIMEOUTS_MAX * ha_node_timeout_us(node);
+}
+
 void
 ha_loss_progress(HaNode *node, HaEffects *fx, HaSet stopped)
 {
@@ -365,6 +379,7 @@ ha_loss_progress(HaNode *node, HaEffects *fx, HaSet stopped)
 	}
 	if (node->leader != 0)
 		return;
+	wait_for_restart(node);
 	if (node->pg.flush_lsn > wait->own_lsn)
 		wait->progress_us = node->now.boot_us;
 	if (node->pg.flush_lsn > wait->own_lsn && (wait->own_lsn != 0 || wait->resigned))

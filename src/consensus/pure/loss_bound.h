@@ -11,6 +11,8 @@
  *		commits. A quorum with such a member also needs one that has stayed until the leader ended, or that leader.
  *	R64	In the automatic mode, a candidate has a data quorum (R15) if it holds all WAL that the leader had flushed when
  *		it resigned. A leader that takes its term up again writes a new configuration first.
+ *	R65	A leader that is stopped cleanly can ask for time. Those who hear that do not campaign until five election
+ *		timeouts after its server has ended.
  */
 #ifndef HA_CONSENSUS_PURE_LOSS_BOUND_H
 #define HA_CONSENSUS_PURE_LOSS_BOUND_H

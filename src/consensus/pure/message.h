@@ -171,7 +171,7 @@ typedef struct HaMessage
 	HaTerm joined_term; /* term whose WAL the sender may receive, after it compared histories (R33) */
 	HaLsn replay_lsn;	/* of a voter: HaPg.whole_lsn */
 	uint32_t blocks;
-	bool primary;
+	bool primary;			  /* In a resignation, this asks the others to wait for a restart (R65). */
 	bool stopping;			  /* a leader's server is stopped cleanly, so WAL is still to come; a standby's ends */
 	const HaConfig *config;	  /* NULL, or valid until the next step of the sender's (or receiver's) node */
 	uint32_t summary_count;	  /* <= HA_MEMBERS_MAX */

@@ -184,6 +184,7 @@ typedef struct HaLossWait
 	HaUs blocked_us;		/* since when R45 bars this member, and no better one is heard */
 	bool reported;
 	HaLeadersWord word;
+	bool for_restart; /* The leader has asked for time, and its server has not ended yet (R65). */
 
 	/* Of the voters that have granted in this phase of a campaign (R56). */
 	bool any_left_early;
@@ -321,6 +322,7 @@ typedef struct HaNode
 	uint32_t timeout_before_ms; /* the one that the rounds before named, from floor_us on */
 	bool fenced;				/* as last noted: the leader's lease has expired */
 	bool broken;				/* held because an invariant did not hold: until the next start */
+	bool may_restart;			/* It has asked the others to wait for its return (R65). */
 	bool stopping;				/* it resigns because the server is being stopped cleanly */
 	HaLsn resigned_lsn;			/* the position that its resignation has named; 0 = it has sent none */
 	HaPeer peer[HA_ID_MAX + 1];

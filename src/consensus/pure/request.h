@@ -69,7 +69,8 @@ typedef enum HaResignReason
 {
 	HA_RESIGN_POSTMASTER_DIED,
 	HA_RESIGN_STOPPING,
-	HA_RESIGN_WAL_BROKEN
+	HA_RESIGN_WAL_BROKEN,
+	HA_RESIGN_RESTARTING /* This is a clean stop, and the others are to wait for the server's return (R65). */
 } HaResignReason;
 
 #endif

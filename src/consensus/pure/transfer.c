@@ -191,6 +191,7 @@ send_resignation(HaNode *node, HaEffects *fx, HaLsn lsn)
 	m->round_us = node->round_us;
 	m->position = (HaPosition){node->hard.term, lsn};
 	m->stopping = node->stopping;
+	m->primary = node->may_restart;
 	if (node->pg.state == HA_PG_PRIMARY)
 		m->received_lsn = node->pg.flush_lsn; /* A synchronous commit is flushed before it is acknowledged (R64). */
 	m->awaited = ha_loss_resignation(node);
@@ -210,7 +211,8 @@ ha_transfer_drained(HaNode *node, HaEffects *fx, HaLsn lsn)
 void
 ha_transfer_resign(HaNode *node, HaEffects *fx, HaResignReason reason)
 {
-	node->stopping = reason == HA_RESIGN_STOPPING;
+	node->may_restart = reason == HA_RESIGN_RESTARTING;
+	node->stopping = reason == HA_RESIGN_STOPPING || node->may_restart;
 	if (node->role == HA_ROLE_RESIGNING || node->role == HA_ROLE_RESIGNED || node->role == HA_ROLE_REJOINING ||
 		node->role == HA_ROLE_HELD)
 		return;

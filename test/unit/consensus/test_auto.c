@@ -1,5 +1,5 @@
 /*
- * test_auto.c: the automatic mode (R62, R64), in the cases that the simulator hardly ever draws or does not judge.
+ * test_auto.c: the automatic mode (R62, R64, R65), in the cases that the simulator hardly ever draws or does not judge.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -74,11 +74,26 @@ members_know_whether_their_wal_was_synchronous(void **)
 	assert_int_equal(town->house[standby].node.synchronous_term, 0);
 }
 
+static void
+standbys_wait_for_a_restart_but_not_for_ever(void **)
+{
+	town->has_unlogged_rows = true;
+	town_stop(town, leader);
+	town_run(town, SETTLE_MS);
+	town_start(town, leader);
+	assert_int_equal(town_until_leader(town, ELECTION_MS), leader);
+	town_run(town, SETTLE_MS);
+
+	town_stop(town, leader);
+	assert_int_equal(town_until_leader(town, 2 * ELECTION_MS), standby);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_leader_that_returns_takes_its_word_back, setup, teardown),
+		cmocka_unit_test_setup_teardown(standbys_wait_for_a_restart_but_not_for_ever, setup, teardown),
 		cmocka_unit_test_setup_teardown(members_know_whether_their_wal_was_synchronous, setup, teardown),
 	};
 

@@ -482,7 +482,7 @@ town_stop(Town *town, HaId id)
 {
 	TownHouse *house = &town->house[id];
 
-	resignation(town, house, HA_RESIGN_STOPPING);
+	resignation(town, house, town->has_unlogged_rows ? HA_RESIGN_RESTARTING : HA_RESIGN_STOPPING);
 	append(house, town->record_next++); /* the shutdown checkpoint */
 	for (int ms = 0; ms < 20; ms++)
 		tick(town);

@@ -64,6 +64,7 @@ typedef struct Town
 	uint32_t acked[TOWN_WAL_MAX]; /* all acknowledged records */
 	uint32_t acked_count;
 	uint32_t notes[HA_NOTE_COUNT]; /* how often each was told, all members */
+	bool has_unlogged_rows;		   /* A leader that is stopped asks for time (R65). */
 	FILE *trace;				   /* what everybody does, line by line; NULL = not told */
 } Town;
 
