@@ -76,6 +76,9 @@ extern bool ha_restore_finish(HaRestore *restore, HaFault *fault);
 extern bool ha_restore_open(HaRestore *restore, HaFault *fault);
 extern void ha_restore_close(HaRestore *restore);
 
+/* This is true if the recovered server, which is stopped, has an enabled subscription, or does not say. */
+extern bool ha_restore_may_subscribe(const HaRestore *restore);
+
 typedef struct HaQuestion
 {
 	const char *database;

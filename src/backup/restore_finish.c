@@ -171,7 +171,9 @@ continue_archive(const HaRestore *restore, const HaLocal *local, HaFault *fault)
 		return true;
 	if (!ha_pgdata_setting(local->programs, local->config, "restore_command", value, fault))
 		return false;
-	if (value[0] == '\0' && !ha_repository_has_stanza(repository))
+	if (strstr(ha_saved_fact(&restore->saved, "protection").text, "archive_command,") != NULL)
+		doubt = "its command may have held a secret, so it is in no backup, and must be set again";
+	else if (value[0] == '\0' && !ha_repository_has_stanza(repository))
 		doubt = "restore_command is not set, so it is unknown whether the archive already has that timeline";
 	else if (ha_archived_tli_max(local, control.tli - 1) >= control.tli)
 		doubt = "the archive already has that timeline";
@@ -195,6 +197,7 @@ ha_restore_finish(HaRestore *restore, HaFault *fault)
 	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
 	HaPath conf = ha_path("%s/" HA_RESTORE_AUTO_CONF, restore->data.text);
 	HaPath aside = ha_path("%s/" HA_RESTORE_AUTO_CONF, work.text);
+	bool subscribes = restore->use == HA_RESTORE_LOST_CLUSTER && ha_restore_may_subscribe(restore);
 	int count;
 
 	snprintf(local.data, sizeof(local.data), "%s", restore->data.text);
@@ -204,8 +207,11 @@ ha_restore_finish(HaRestore *restore, HaFault *fault)
 		return ha_file_fault_rename(fault, aside.text, conf.text);
 	if (!ha_files_remove_tree(work.text, fault))
 		return false;
-	return write_configuration(restore, &local, fault) && ha_conffile_unset(conf.text, names, &count, fault) &&
-		(restore->config != NULL || keep_places_here(restore, fault)) &&
-		ha_restored_fit(&local, repository->teller, fault) &&
-		(restore->use == HA_RESTORE_LOST_CLUSTER ? continue_archive : make_copy)(restore, &local, fault);
+	if (!write_configuration(restore, &local, fault) || !ha_conffile_unset(conf.text, names, &count, fault) ||
+		(restore->config == NULL && !keep_places_here(restore, fault)) ||
+		!ha_restored_fit(&local, repository->teller, fault))
+		return false;
+	if (restore->use != HA_RESTORE_LOST_CLUSTER)
+		return make_copy(restore, &local, fault);
+	return ha_quarantine_stop_subscribing(&local, subscribes, fault) && continue_archive(restore, &local, fault);
 }

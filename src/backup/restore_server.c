@@ -271,22 +271,40 @@ role_of(const HaRestore *restore, bool reader)
 	return ha_path("haops_%s_%016" PRIx64, reader ? "reader" : "restore", restore->role);
 }
 
+/* The statements run in single-user mode, which ends at the first error. */
+[[nodiscard]] static bool
+run_alone(const HaRestore *restore, const char *statements, bool is_durable, HaProcessEnd *end)
+{
+	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
+	HaPath program = ha_path("%s/postgres", restore->plan->catalog->repository->programs);
+	const char *flush = is_durable ? "fsync=on" : "fsync=off";
+	const char *const argv[] =
+		{program.text, "--single", "-D", work.text, "-c", "exit_on_error=on", "-c", flush, "-c",
+		 "default_transaction_read_only=off", HA_LOGIN_DATABASE, NULL};
+	HaCell cell = ha_restore_cell(restore);
+	HaProcessJob job = {.argv = argv,
+						.input = statements,
+						.cell = restore->confined ? &cell : NULL,
+						.limit_us = 600 * 1000 * HA_US_PER_MS};
+
+	return ha_process_run(&job, end);
+}
+
+bool
+ha_restore_may_subscribe(const HaRestore *restore)
+{
+	static const char fails_if_any[] = "SET search_path = pg_catalog, pg_temp\n"
+									   "SELECT 1 / (count(*) = 0)::int FROM pg_subscription WHERE subenabled\n";
+	HaProcessEnd end;
+
+	return !run_alone(restore, fails_if_any, true, &end);
+}
+
 /* Prepared transactions would keep their locks for ever; without their files they count as aborted. */
 bool
 ha_restore_open(HaRestore *restore, HaFault *fault)
 {
-	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
-	HaPath program = ha_path("%s/postgres", restore->plan->catalog->repository->programs);
-	const char *const argv[] =
-		{program.text,		 "--single", "-D",		  work.text, "-c",
-		 "exit_on_error=on", "-c",		 "fsync=off", "-c",		 "default_transaction_read_only=off",
-		 HA_LOGIN_DATABASE,	 NULL};
-	HaCell cell = ha_restore_cell(restore);
 	char input[sizeof(opening) + 256];
-	HaProcessJob job = {.argv = argv,
-						.input = input,
-						.cell = restore->confined ? &cell : NULL,
-						.limit_us = 600 * 1000 * HA_US_PER_MS};
 	HaTask single = {.name = "postgres"};
 
 	/* Nobody in the cluster can have made roles of these names, and given them code to run. */
@@ -296,7 +314,7 @@ ha_restore_open(HaRestore *restore, HaFault *fault)
 			 "%sCREATE ROLE %.63s SUPERUSER LOGIN\nCREATE ROLE %.63s BYPASSRLS LOGIN IN ROLE pg_read_all_data\n",
 			 opening, role_of(restore, false).text, role_of(restore, true).text);
 	(void) ha_files_empty(ha_path("%s/pg_twophase", restore->data.text).text, HA_FILE_WARN);
-	if (!ha_process_run(&job, &single.end))
+	if (!run_alone(restore, input, false, &single.end))
 		return blame_end(restore, &single, fault);
 	return start(restore, ha_clock_now().mono_us, fault);
 }

@@ -13,8 +13,8 @@
 #define HA_COMMANDS(X) \
 	X("create", create, "create a cluster with its first member", "create --restart --service", .group = "Set up") \
 	X("join", join, "add a node: copy the leader, or adopt a standby", \
-	  "join --through 10.0.0.1 --key key --restart --service") \
-	X("witness", witness, "run a member that votes and has no data", "witness --through 10.0.0.1 --key key --service") \
+	  "join --through 10.0.0.1 --key - --restart --service") \
+	X("witness", witness, "run a member that votes and has no data", "witness --through 10.0.0.1 --key - --service") \
 	X("service", service, "let systemd start a member at boot and after a crash", "service -D /srv/pg/data") \
 	X("install-extension", install_extension, "create or update the extension in every database", "install-extension") \
 	X("status", status, "show the cluster as its members see it", "status --watch", .group = "Inspect") \
@@ -46,7 +46,7 @@
 	X("rejoin", rejoin, "rewind or clone a stopped member, so that it can follow", "rejoin --clone") \
 	X("failover", failover, "with --force: make this member lead without a majority", "failover --force") \
 	X("replace", replace, "replace a lost member with this machine", \
-	  "replace n2 --through 10.0.0.1 --key key --service") \
+	  "replace n2 --through 10.0.0.1 --key - --service") \
 	X("leave", leave, "remove a member from the cluster", "leave --member n3") \
 	X("uninstall", uninstall, "make a stopped member plain PostgreSQL again", "uninstall") \
 	X("backup-key", backup_key, "print the key for a backup server", "backup-key >backup.key", .group = "Back up") \

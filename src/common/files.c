@@ -483,6 +483,21 @@ ha_files_can_fill(const char *path)
 }
 
 bool
+ha_files_lets_others_reach(const char *path)
+{
+	HaPath above = ha_path("%s", path);
+	struct stat about;
+
+	for (char *end; (end = strrchr(above.text, '/')) != NULL;)
+	{
+		*end = '\0';
+		if (stat(above.text, &about) == 0 && (about.st_mode & S_IXOTH) == 0)
+			return false;
+	}
+	return true;
+}
+
+bool
 ha_files_lets_others_in(const char *directories)
 {
 	size_t length;
@@ -490,15 +505,8 @@ ha_files_lets_others_in(const char *directories)
 	for (const char *item = directories + strspn(directories, ", \""); *item != '\0';
 		 item += length + strspn(item + length, ", \""))
 	{
-		char path[PATH_MAX];
-		struct stat about;
-		bool open = *item == '/' || *item == '@';
-
 		length = strcspn(item, ", \"");
-		snprintf(path, sizeof(path), "%.*s", (int) length, item);
-		for (char *end; open && (end = strrchr(path, '/')) != NULL; *end = '\0')
-			open = stat(path, &about) != 0 || (about.st_mode & S_IXOTH) != 0;
-		if (open)
+		if ((*item == '/' || *item == '@') && ha_files_lets_others_reach(ha_path("%.*s/", (int) length, item).text))
 			return true;
 	}
 	return false;

@@ -33,6 +33,9 @@ extern bool ha_files_is_apart(const char *path);
 /* True when there is no such directory, or nothing is in it. False with errno otherwise (ENOTEMPTY, ENOTDIR, ...). */
 extern bool ha_files_is_empty(const char *path);
 
+/* May every account enter all directories above this absolute path? By their modes only. */
+extern bool ha_files_lets_others_reach(const char *path);
+
 /* May every account enter one of these directories, as unix_socket_directories lists them? By their modes only. */
 extern bool ha_files_lets_others_in(const char *directories);
 

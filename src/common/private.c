@@ -222,3 +222,20 @@ ha_private_revoke_group(const char *path)
 	(void) nftw(real, revoke_one, 8, FTW_PHYS | FTW_DEPTH);
 	return stat(real, &about) == 0 && (about.st_mode & S_IWGRP) == 0;
 }
+
+bool
+ha_private_output(HaFault *fault)
+{
+	char path[PATH_MAX] = "";
+	struct stat about;
+
+	if (fstat(STDOUT_FILENO, &about) != 0 || !S_ISREG(about.st_mode) || fchmod(STDOUT_FILENO, 0600) == 0)
+		return true;
+
+	/* Under sudo, the file belongs to the account of the shell. */
+	if ((about.st_mode & S_IROTH) == 0 ||
+		(readlink("/proc/self/fd/1", path, sizeof(path) - 1) > 0 && !ha_files_lets_others_reach(path)))
+		return true;
+	return ha_fault(fault, "run chmod 600 on that file, and then the command again",
+					"every account can read the file of standard output, and this account cannot change that");
+}

@@ -50,6 +50,12 @@ extern bool ha_private_is_ours(const char *directory, HaFault *fault);
  */
 extern bool ha_private_revoke_group(const char *path);
 
+/*
+ * A command calls this before it prints rows, statements or secrets, and before it changes its account. If standard
+ * output is a file, only its owner may read it afterwards. It is a fault if everybody could read it all the same.
+ */
+[[nodiscard]] extern bool ha_private_output(HaFault *fault);
+
 #define HA_PRIVATE_REVOKED "removed group permissions, which a volume mount can add, from the key and state files"
 
 #endif

@@ -236,7 +236,7 @@ check_settings(const HaReach *reach, HaFindings *findings)
 	if (value_of(reach, "hot_standby", value, findings) && strcmp(value, "on") != 0)
 		ha_findings_add(findings, HA_FINDING_BAD, "set hot_standby = on and restart", "hot_standby is off");
 	if (value_of(reach, "max_slot_wal_keep_size", value, findings) && strcmp(value, "-1") == 0)
-		ha_findings_add(findings, HA_FINDING_WARN, "set max_slot_wal_keep_size to what the disk can spare",
+		ha_findings_add(findings, HA_FINDING_WARN, "remove the setting, so that it follows the room on the WAL disk",
 						"max_slot_wal_keep_size is unlimited: while a member is down, WAL can fill the disk");
 	if (self != NULL && ha_pgdata_setting_number(reach->local.programs, reach->local.config, "port", &port, &fault) &&
 		port != self->sql_port)

@@ -6,7 +6,7 @@
 #include "common/pure/text.h"
 #include "operate/databases.h"
 #include "doctor/findings.h"
-#include "operate/unlogged_warning.h"
+#include "operate/unlogged.h"
 #include "common/path.h"
 #include "common/pure/foreign_message.h"
 #include "pgtools/member_query.h"
@@ -62,7 +62,7 @@ static const struct
 	{"SELECT slot_name FROM pg_replication_slots WHERE slot_name = 'haops_backup' AND NOT active"
 	 " AND NOT pg_is_in_recovery()",
 	 "the backup server receives no WAL from the leader %s: the slot %s is not in use",
-	 "check its log; after replace, leave or rotate-key it needs the new key from pg_haops backup-key"},
+	 "check its log; after rotate-key it needs the new key from pg_haops backup-key"},
 	{MISSING_SLOTS_SQL, "%s has slots in synchronized_standby_slots that do not exist: %s",
 	 "remove them from that setting: consumers of logical failover slots would wait for them forever"},
 	{HA_UNLOGGED_DATABASES_SQL, "%s has unlogged tables or sequences in database %s",

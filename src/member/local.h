@@ -21,6 +21,8 @@
 #define HA_LOCAL_OWN_SLOT "pg_haops_own"	   /* in the directory of a slot that stays with this server, uncopied */
 #define HA_LOCAL_PRIVATE "haops_private.conf"  /* beside postgresql.conf: what may hold a password */
 #define HA_LOCAL_SERVER_CONF "server.conf"
+#define HA_LOCAL_WAL_LIMIT "wal_limit.conf" /* settings/server/wal_limit.h */
+#define HA_LOCAL_BACKUP_KEYS "backup_keys" /* pgtools/backup_key.h */
 #define HA_LOCAL_OWN_LIBRARIES "own_libraries" /* settings/server/own_lines.h */
 #define HA_LOCAL_PENDING_WAL "pending_wal"	   /* unarchived segments from before a rewind or clone (archived.h) */
 #define HA_LOCAL_NEEDS_CLONE \

@@ -18,6 +18,11 @@
 
 #define AGAIN_US (50 * HA_US_PER_MS)
 
+/* A leader of release 1.3 seals nothing, and has only the file. */
+#define LEDGER_SQL \
+	"SELECT coalesce(current_setting('pg_haops.shown_ledger', true), convert_from(coalesce(pg_read_binary_file('" \
+	HA_LEDGER_FILE "', 0, 1000000, true), ''), 'SQL_ASCII'))"
+
 static HaPgTarget
 target_of(const HaChange *change, const HaMember *member)
 {
@@ -34,8 +39,7 @@ bool
 ha_change_read(HaChange *change, HaFault *fault)
 {
 	return ha_pgconn_value(target_of(change, leader_of(change)),
-						   HA_SQL("SELECT convert_from(coalesce(pg_read_binary_file('" HA_LEDGER_FILE
-								  "', 0, 1000000, true), ''), 'SQL_ASCII')"),
+						   HA_SQL(LEDGER_SQL),
 						   change->ledger, HA_LEDGER_SIZE, fault);
 }
 

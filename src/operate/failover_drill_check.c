@@ -9,6 +9,7 @@
 #include "pgtools/member_query.h"
 #include "status/pure/readiness.h"
 #include "status/pure/verdict.h"
+#include "operate/unlogged.h"
 
 #define MAY_CONNECT_SQL \
 	"SELECT has_database_privilege('" HA_LOGIN_BACKUP "', current_setting('pg_haops.database'), 'CONNECT')"
@@ -63,7 +64,7 @@ check_leader_change(HaReach *reach, const HaStatus *leader, HaFault *fault)
 	HaId successor = ha_readiness_successor(leader);
 
 	if (!ha_switchover_check_target(reach, leader, ha_config_member(&leader->config, successor), fault) ||
-		!ha_switchover_check_archive(reach, leader, fault) ||
+		!ha_unlogged_check(reach, leader, fault) || !ha_switchover_check_archive(reach, leader, fault) ||
 		!ha_switchover_check_replay(reach, leader, successor, false, fault) ||
 		!ha_switchover_check_majority(reach, leader, fault))
 		return false;

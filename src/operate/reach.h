@@ -19,6 +19,7 @@ typedef struct HaReach
 	bool moved;				/* a state file that was made at another place is no fault (R2) */
 	bool needs_sql;			/* the command logs in to PostgreSQL, which a witness's key can't */
 	bool skips_archive;		/* a switchover may leave a gap in the archive */
+	bool loses_unlogged;	/* A change of leader may empty unlogged tables. */
 	bool allows_standalone; /* the command also works on a server that is no member */
 	bool reports_silence;	/* The command has its own words and times for a member that does not answer. */
 

@@ -8,7 +8,7 @@
 #include "operate/restart_parts.h"
 #include "operate/switchover.h"
 #include "operate/switchover_check.h"
-#include "operate/unlogged_warning.h"
+#include "operate/unlogged.h"
 #include "pgtools/member_query.h"
 #include "settings/bring.h"
 #include "status/pure/members.h"
@@ -35,16 +35,10 @@ typedef struct Plan
 check_leader_change(HaRestart *restart, const HaMember *leader, HaFault *fault)
 {
 	HaReach *reach = restart->reach;
-	char databases[HA_RESTART_NAMES_SIZE];
 
-	if (!ha_reach_would_start(reach, leader, fault) || !ha_switchover_check_archive(reach, &restart->leader, fault) ||
-		!ha_switchover_check_poolers(reach, &restart->leader, fault))
-		return false;
-	if (ha_pgconn_value(ha_member_target(&reach->contact.key, leader), HA_SQL(HA_UNLOGGED_DATABASES_SQL), databases,
-						sizeof(databases), HA_FAULT_IGNORED) &&
-		databases[0] != '\0')
-		ha_command_say("warning: the leader will change; " HA_UNLOGGED_WARNING);
-	return true;
+	return ha_reach_would_start(reach, leader, fault) && ha_unlogged_check(reach, &restart->leader, fault) &&
+		ha_switchover_check_archive(reach, &restart->leader, fault) &&
+		ha_switchover_check_poolers(reach, &restart->leader, fault);
 }
 
 [[nodiscard]] static bool

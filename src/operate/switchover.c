@@ -14,6 +14,7 @@
 #include "pooler/refusal.h"
 #include "status/pure/members.h"
 #include "status/pure/readiness.h"
+#include "operate/unlogged.h"
 
 #define POLL_US (20 * HA_US_PER_MS)
 #define RETRY_US (80 * HA_US_PER_MS)
@@ -125,7 +126,7 @@ check_cluster(HaReach *reach, HaSwitchover wanted, const HaStatus *leader, HaId 
 		return false;
 	return ha_switchover_check_majority(reach, leader, fault) &&
 		ha_reach_would_start(reach, ha_config_member(&leader->config, leader->id), fault) &&
-		ha_switchover_check_archive(reach, leader, fault) &&
+		ha_unlogged_check(reach, leader, fault) && ha_switchover_check_archive(reach, leader, fault) &&
 		ha_switchover_check_replay(reach, leader, target, wanted.dry_run, fault);
 }
 

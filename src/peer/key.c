@@ -6,6 +6,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
@@ -150,12 +151,19 @@ static HaKeyError
 read_digits(int fd, HaKey *key)
 {
 	char line[4 * DIGITS];
+	bool is_typed = isatty(fd);
 	size_t length = 0;
 	ssize_t count;
 	HaKeyError error;
 
+	if (is_typed)
+		fputs("cluster key: ", stderr);
 	while ((count = read(fd, line + length, sizeof(line) - length)) > 0)
+	{
 		length += (size_t) count;
+		if (is_typed)
+			break; /* A terminal gives one line at a time. */
+	}
 	error = count < 0 ? HA_KEY_FAILED : ha_key_parse(line, length, key);
 	explicit_bzero(line, sizeof(line));
 	return error;
@@ -184,8 +192,8 @@ ha_key_read(const char *path, HaKey *key)
 	return error;
 }
 
-static void
-print_digits(const HaKey *key, char line[DIGITS + 1])
+void
+ha_key_print(const HaKey *key, char line[2 * HA_KEY_SIZE + 1])
 {
 	static const char digits[] = "0123456789abcdef";
 
@@ -194,7 +202,7 @@ print_digits(const HaKey *key, char line[DIGITS + 1])
 		line[2 * i] = digits[key->byte[i] >> 4];
 		line[2 * i + 1] = digits[key->byte[i] & 0xF];
 	}
-	line[DIGITS] = '\n';
+	line[DIGITS] = '\0';
 }
 
 bool
@@ -203,7 +211,8 @@ ha_key_write(const char *path, const HaKey *key, HaFault *fault)
 	char line[DIGITS + 1];
 	bool ok;
 
-	print_digits(key, line);
+	ha_key_print(key, line);
+	line[DIGITS] = '\n';
 	ok = ha_files_write(path, line, sizeof(line), 0600, fault);
 	explicit_bzero(line, sizeof(line));
 	return ok;
@@ -216,7 +225,8 @@ write_digits(int directory, int fd, const HaKey *key)
 	char line[DIGITS + 1];
 	ssize_t put;
 
-	print_digits(key, line);
+	ha_key_print(key, line);
+	line[DIGITS] = '\n';
 	put = write(fd, line, sizeof(line));
 	explicit_bzero(line, sizeof(line));
 	if (put >= 0 && put != sizeof(line))

@@ -40,13 +40,16 @@ typedef enum HaKeyError
 extern const char *ha_key_text(HaKeyError error);
 extern const char *ha_key_hint(HaKeyError error);
 
-/* As the path of a key, this means standard input, so that a key can come through ssh without a file. */
+/* As the path of a key, this means standard input, so that a key can be pasted or piped without a file. */
 #define HA_KEY_STANDARD_INPUT "-"
 
 /* Reads the key; it is all zero unless HA_KEY_OK is returned. Wipe it with ha_key_wipe() after use. */
 extern HaKeyError ha_key_read(const char *path, HaKey *key);
 
-/* The same for what stands in the file: HA_KEY_OK, HA_KEY_LENGTH or HA_KEY_DIGITS. Pure. */
+/* Writes the key in hexadecimal digits. */
+extern void ha_key_print(const HaKey *key, char line[2 * HA_KEY_SIZE + 1]);
+
+/* The same as ha_key_read() for what stands in the file: HA_KEY_OK, HA_KEY_LENGTH or HA_KEY_DIGITS. Pure. */
 extern HaKeyError ha_key_parse(const char *line, size_t length, HaKey *key);
 
 /*

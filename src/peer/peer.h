@@ -113,6 +113,9 @@ extern HaSet ha_peers_reached_by(const HaPeers *peers);
 /* Members without a connection whose machine answers, but has nothing listening on their port. */
 extern HaSet ha_peers_stopped(const HaPeers *peers);
 
+/* This is true if members are running, but none of them connects to this one, as after its removal. */
+extern bool ha_peers_avoid_us(const HaPeers *peers);
+
 /* Members that were running when they were last called, but whose release is incompatible with this one. */
 extern HaSet ha_peers_incompatible(const HaPeers *peers);
 

@@ -170,6 +170,16 @@ ha_peers_have_last_release(const HaPeers *peers, HaLink link)
 	return false;
 }
 
+bool
+ha_peers_avoid_us(const HaPeers *peers)
+{
+	bool any_runs = ha_peers_reaches(peers) != 0;
+
+	for (HaId id = 1; id <= HA_ID_MAX; id++)
+		any_runs |= peers->target[id].wanted && peers->target[id].refused == HA_FRAME_BAD_KEY;
+	return any_runs && ha_peers_reached_by(peers) == 0;
+}
+
 HaSet
 ha_peers_incompatible(const HaPeers *peers)
 {

@@ -481,3 +481,26 @@ ha_pgdata_segment(const char *name, uint32_t segment_bytes, HaTli *tli, HaLsn *s
 	*start = ((HaLsn) high << 32) + (HaLsn) low * segment_bytes;
 	return true;
 }
+
+/* A table's init fork is empty; that of an index or a sequence is not. */
+int
+ha_pgdata_count_unlogged(const char *data, bool with_rows)
+{
+	glob_t found = {0};
+	int count = 0;
+
+	(void) ha_files_glob(data, "base/*/*_init", GLOB_NOSORT, &found);
+	(void) ha_files_glob(data, "pg_tblspc/*/*/*/*_init", GLOB_NOSORT | GLOB_APPEND, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+	{
+		const char *init = found.gl_pathv[i];
+		struct stat about;
+
+		count += !with_rows ||
+			(stat(init, &about) == 0 && about.st_size == 0 &&
+			 stat(ha_path("%.*s", (int) (strlen(init) - strlen("_init")), init).text, &about) == 0 &&
+			 about.st_size > 0);
+	}
+	globfree(&found);
+	return count;
+}

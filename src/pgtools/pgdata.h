@@ -114,6 +114,9 @@ extern bool ha_pgdata_in_use(const char *data, pid_t *pid);
 /* The highest timeline with a history file in pg_wal, at least `least`. */
 extern HaTli ha_pgdata_tli_max(const char *data, HaTli least);
 
+/* Counts the unlogged relations in all databases, or only the tables among them that are not empty. */
+extern int ha_pgdata_count_unlogged(const char *data, bool with_rows);
+
 /* ---- WAL file names ---- */
 
 /* TTTTTTTTXXXXXXXXYYYYYYYY -> timeline and first byte; false for any other name. */

@@ -17,6 +17,7 @@
 #include "common/path.h"
 #include "pgtools/login.h"
 #include "pgtools/pgconn.h"
+#include "pgtools/pure/ledger.h"
 
 #define ASK_LIMIT_US (10 * 1000 * HA_US_PER_MS)
 #define PAGE_BYTES 8192
@@ -50,7 +51,8 @@ find_end(const HaLocal *local, const HaControl *control)
 bool
 ha_gap_restore_command(const HaLocal *local, char command[HA_PGDATA_VALUE_SIZE])
 {
-	(void) ha_files_write_line(local->state, HA_LOCAL_SERVER_CONF, "", HA_FILE_WARN);
+	(void) ha_files_write_line(local->state, HA_LOCAL_SERVER_CONF, "include_if_exists = '" HA_LEDGER_FILE "'",
+							   HA_FILE_WARN);
 	return ha_pgdata_setting(local->programs, local->config, "restore_command", command, HA_FAULT_IGNORED);
 }
 

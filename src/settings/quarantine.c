@@ -21,25 +21,27 @@
  * pg_cron has a switch only from version 1.6 on, and pglogical has none. These get a value with which they cannot
  * connect, and their errors then name that value. The virtual IP address is a hook.
  */
-const HaQuarantineRule ha_quarantine_rules[] =
-	{{ARCHIVING, "off", "archiving", ""},
-	 {SUBSCRIPTIONS, "0", "subscriptions", ""},
-	 {MONITOR, "off", "alerts", ""},
-	 {"pg_haops.channel_directory", "", "the original's alert channels"},
-	 {ETCD, "", "etcd"},
-	 {"pg_haops.poolers", "", "poolers", .moves_clients = true},
-	 {"pg_haops.on_opening", "", "a hook", .moves_clients = true},
-	 {"pg_haops.on_promote", "", "a hook", .moves_clients = true},
-	 {"pg_haops.on_fence", "", "a hook", .moves_clients = true},
-	 {"pg_haops.on_unfence", "", "a hook", .moves_clients = true},
-	 {"pg_haops.on_demote", "", "a hook", .moves_clients = true},
-	 {"pg_haops.on_rejoin", "", "a hook", .moves_clients = true},
-	 {"pg_haops.on_leader_change", "", "a hook", .moves_clients = true},
-	 {"cron.launch_active_jobs", "off", "the jobs of pg_cron", "pg_cron"},
-	 {"cron.database_name", "disabled_in_this_copy", "those of pg_cron before 1.6", "pg_cron", "pg_cron--1.5--1.6.sql"},
-	 {"timescaledb.max_background_workers", "0", "the jobs of TimescaleDB", "timescaledb"},
-	 {HA_QUARANTINE_PGLOGICAL, HA_QUARANTINE_PGLOGICAL_OFF, "the subscriptions of pglogical", "pglogical"},
-	 {NULL}};
+const HaQuarantineRule ha_quarantine_rules[] = {{ARCHIVING, "off", "archiving", ""},
+												{SUBSCRIPTIONS, "0", "subscriptions", "", .subscribes = true},
+												{MONITOR, "off", "alerts", ""},
+												{"pg_haops.channel_directory", "", "the original's alert channels"},
+												{ETCD, "", "etcd"},
+												{"pg_haops.poolers", "", "poolers", .moves_clients = true},
+												{"pg_haops.on_opening", "", "a hook", .moves_clients = true},
+												{"pg_haops.on_promote", "", "a hook", .moves_clients = true},
+												{"pg_haops.on_fence", "", "a hook", .moves_clients = true},
+												{"pg_haops.on_unfence", "", "a hook", .moves_clients = true},
+												{"pg_haops.on_demote", "", "a hook", .moves_clients = true},
+												{"pg_haops.on_rejoin", "", "a hook", .moves_clients = true},
+												{"pg_haops.on_leader_change", "", "a hook", .moves_clients = true},
+												{"cron.launch_active_jobs", "off", "the jobs of pg_cron", "pg_cron"},
+												{"cron.database_name", "disabled_in_this_copy",
+												 "those of pg_cron before 1.6", "pg_cron", "pg_cron--1.5--1.6.sql"},
+												{"timescaledb.max_background_workers", "0", "the jobs of TimescaleDB",
+												 "timescaledb"},
+												{HA_QUARANTINE_PGLOGICAL, HA_QUARANTINE_PGLOGICAL_OFF,
+												 "the subscriptions of pglogical", "pglogical", .subscribes = true},
+												{NULL}};
 
 bool
 ha_quarantine_applies(const HaQuarantineRule *rule, const char *libraries, const char *share, const char *value)
@@ -120,6 +122,36 @@ ha_quarantine_begin(const HaLocal *local, bool is_copy, HaFault *fault)
 			return false;
 	}
 	return true;
+}
+
+bool
+ha_quarantine_stop_subscribing(const HaLocal *local, bool has_native, HaFault *fault)
+{
+	HaPath altered = ha_path("%s/" AUTO_CONF, local->data);
+	char libraries[HA_PGDATA_VALUE_SIZE];
+
+	if (!ha_pgdata_setting(local->programs, local->config, "shared_preload_libraries", libraries, fault))
+		return false;
+	for (const HaQuarantineRule *rule = ha_quarantine_rules; rule->setting != NULL; rule++)
+	{
+		if (!rule->subscribes || (rule->library[0] == '\0' && !has_native) || strstr(libraries, rule->library) == NULL)
+			continue;
+		if (!ha_conffile_keep_line(altered.text, ha_quarantine_line(rule).text, fault))
+			return false;
+	}
+	return true;
+}
+
+bool
+ha_quarantine_stops_subscribing(const char *data)
+{
+	char *altered = ha_settings_read(data, AUTO_CONF);
+	bool stops = false;
+
+	for (const HaQuarantineRule *rule = ha_quarantine_rules; rule->setting != NULL; rule++)
+		stops |= rule->subscribes && ha_quarantine_holds(altered, rule->setting);
+	free(altered);
+	return stops;
 }
 
 bool

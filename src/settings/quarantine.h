@@ -19,6 +19,7 @@ typedef struct HaQuarantineRule
 	const char *library; /* The rule applies if this is preloaded, always for "", and for NULL if the value differs. */
 	const char *unless_script; /* The rule is not needed by a version of the extension that has this script. */
 	bool moves_clients;		   /* The thing would send the cluster's clients to the copy. */
+	bool subscribes;		   /* The thing receives changes from a publisher. */
 } HaQuarantineRule;
 
 /* pglogical itself ignores this setting (2.4), so settings/server/copy.c enforces the rule. */
@@ -49,6 +50,13 @@ extern HaPath ha_quarantine_describe(const char *data);
 
 /* Applies the rules to a stopped server. A former member gets only those that change a value. */
 extern bool ha_quarantine_begin(const HaLocal *local, bool is_copy, HaFault *fault);
+
+/*
+ * A publisher does not send again what a lost cluster had received after the target of its recovery, so subscriptions
+ * stay off. `has_native` says whether the server has any of PostgreSQL's own.
+ */
+[[nodiscard]] extern bool ha_quarantine_stop_subscribing(const HaLocal *local, bool has_native, HaFault *fault);
+extern bool ha_quarantine_stops_subscribing(const char *data);
 
 /* Without pg_haops nothing enforces the rule on pglogical, so this takes that library out if the rule holds. */
 extern bool ha_quarantine_unload(const HaLocal *local, bool *unloaded, HaFault *fault);

@@ -180,10 +180,13 @@ add_wishes(const HaSettingsWishes *wishes, char *block)
 	for (int i = 0; i < wishes->setting_count; i++)
 	{
 		const char *equals = strchr(wishes->setting[i], '=');
+		const char *value = equals + 1;
 		char name[64];
 
 		snprintf(name, sizeof(name), "%.*s", (int) (equals - wishes->setting[i]), wishes->setting[i]);
-		if (!put(block, name, equals + 1))
+		if (strcasecmp(name, "max_slot_wal_keep_size") == 0 && strcmp(value, HA_SETTINGS_FIXED_SLOT_KEEP) == 0)
+			value = "16384MB"; /* This spelling cannot be taken for the line of an earlier release. */
+		if (!put(block, name, value))
 			return false;
 	}
 	return true;
@@ -242,7 +245,6 @@ add_needs(const HaLocal *local, const HaControl *control, const HaSettingsWishes
 		add_at_least(local, "max_replication_slots", HA_SETTINGS_SENDERS_MIN, "", block, fault) &&
 		add_workers(local, wishes, block, fault) &&
 		add_at_least(local, "wal_keep_size", HA_SETTINGS_KEEP_MB_MIN, "MB", block, fault) &&
-		add_if(local, "max_slot_wal_keep_size", "-1", HA_SETTINGS_SLOT_KEEP, block, fault) &&
 		(control->checksums || add_if(local, "wal_log_hints", "off", "on", block, fault)) &&
 		add_listen(local, wishes->sql_host, block, fault);
 }

@@ -10,9 +10,11 @@
 #include "member/local.h"
 #include "pgtools/pure/conf.h"
 
-/* What a member needs at least, and what its copies of WAL are bounded by. */
+/* A member needs at least this wal_keep_size. */
 #define HA_SETTINGS_KEEP_MB_MIN 256
-#define HA_SETTINGS_SLOT_KEEP "16GB"
+
+/* In the block, this value of max_slot_wal_keep_size is from an earlier release, and is not the user's. */
+#define HA_SETTINGS_FIXED_SLOT_KEEP "16GB"
 
 /* This begins the comment in HA_LOCAL_PRIVATE that keeps a standby's own primary_conninfo for uninstall. */
 #define HA_SETTINGS_UPSTREAM "# before it joined: "

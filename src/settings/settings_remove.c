@@ -141,7 +141,7 @@ static bool
 was_for_member(const Plain *plain, HaSpan line)
 {
 	static const char *const lines[] = {"wal_level = replica", "hot_standby = on", "wal_log_hints = on",
-										("max_slot_wal_keep_size = " HA_SETTINGS_SLOT_KEEP)};
+										("max_slot_wal_keep_size = " HA_SETTINGS_FIXED_SLOT_KEEP)};
 	static const char *const own_again[] = {"cluster_name", "primary_conninfo", "synchronous_standby_names", NULL};
 	HaSpan name = ha_conf_name(line);
 	long number = strtol(ha_conf_value(line).at, NULL, 10);
@@ -389,13 +389,25 @@ drop_altered(const char *path, HaFault *fault)
 	return ok;
 }
 
+/* The copy in the state directory is empty unless the settings have secrets (server/sealed.h). */
+static char *
+read_ledger(const HaLocal *local)
+{
+	char *opened = ha_files_read(ha_path("%s/" HA_LEDGER_FILE, local->state).text, HA_LEDGER_SIZE, NULL);
+
+	if (opened != NULL && opened[0] != '\0')
+		return opened;
+	free(opened);
+	return ha_files_read(ha_path("%s/" HA_LEDGER_FILE, local->data).text, HA_LEDGER_SIZE, NULL);
+}
+
 /* The first pass shows what the DBA's files say without the block, and the second keeps what is needed of it. */
 static bool
 write_plain(Plain *plain, const char *altered, bool archives, HaFault *fault)
 {
 	const HaLocal *local = plain->local;
 	HaPath path = ha_path("%s/postgresql.conf", local->config);
-	char *read = ha_files_read(ha_path("%s/" HA_LEDGER_FILE, local->data).text, HA_LEDGER_SIZE, NULL);
+	char *read = read_ledger(local);
 	const char *ledger = read != NULL ? read : "";
 	char *text = ha_files_read(path.text, CONF_BYTES_MAX, &plain->size);
 	bool ok;

@@ -12,7 +12,7 @@
 #include "manager/manager.h"
 #include "operate/databases.h"
 #include "operate/reach.h"
-#include "operate/unlogged_warning.h"
+#include "operate/unlogged.h"
 #include "common/path.h"
 #include "member/archived.h"
 #include "settings/bring.h"
@@ -36,10 +36,6 @@
 #include "common/moment.h"
 
 #define INITDB_LIMIT_US (600 * 1000 * HA_US_PER_MS)
-#define UNLOGGED_SQL \
-	"SELECT array_to_string((array_agg(left(oid::regclass::text, 60) ORDER BY oid))[:4], ', ')" \
-	" || CASE WHEN count(*) > 4 THEN ' and ' || count(*) - 4 || ' more' ELSE '' END FROM pg_class" \
-	" WHERE relpersistence = 'u' AND relkind = 'r' AND pg_relation_size(oid) > 0"
 #define ASK_US (10 * HA_SECOND_US)
 #define START_US (60 * 1000 * HA_US_PER_MS)
 
@@ -113,29 +109,6 @@ run_initdb(const HaCreate *plan, HaFault *fault)
 	return ha_fault(fault, NULL, "could not create the data directory: initdb %s", ha_process_end_text(&end).text);
 }
 
-/* A table's init fork is empty; that of an index or a sequence is not. */
-int
-ha_create_count_unlogged(const char *data, bool with_rows)
-{
-	glob_t found = {0};
-	int count = 0;
-
-	(void) ha_files_glob(data, "base/*/*_init", GLOB_NOSORT, &found);
-	(void) ha_files_glob(data, "pg_tblspc/*/*/*/*_init", GLOB_NOSORT | GLOB_APPEND, &found);
-	for (size_t i = 0; i < found.gl_pathc; i++)
-	{
-		const char *init = found.gl_pathv[i];
-		struct stat about;
-
-		count += !with_rows ||
-			(stat(init, &about) == 0 && about.st_size == 0 &&
-			 stat(ha_path("%.*s", (int) (strlen(init) - strlen("_init")), init).text, &about) == 0 &&
-			 about.st_size > 0);
-	}
-	globfree(&found);
-	return count;
-}
-
 /* This function prints the fault before, so that the user sees all obstacles in one run. */
 static void
 note(bool ok, const HaFault *found, HaFault *last)
@@ -154,31 +127,17 @@ static HaPath
 name_unlogged(const HaCreate *plan)
 {
 	static HaReach reach;
-	HaPath names = {""};
-	HaDatabase *all;
 
+	if (plan->running.port == 0)
+		return (HaPath){""};
 	reach = (HaReach){.places.data = plan->local.data, .is_standalone = true, .limit_us = ASK_US};
-	all = plan->running.port != 0 ? ha_databases_list(&reach, NULL, HA_FAULT_IGNORED) : NULL;
-	for (const HaDatabase *database = all; all != NULL && database->oid != 0 && strlen(names.text) < 400; database++)
-	{
-		char tables[1024];
-
-		if (database->allows_connections &&
-			ha_pgconn_value(ha_databases_target(&reach, NULL, database->name, "pg_haops create"), HA_SQL(UNLOGGED_SQL),
-							tables, sizeof(tables), HA_FAULT_IGNORED) &&
-			tables[0] != '\0')
-			names = ha_path("%s%s%s in database %s", names.text, names.text[0] != '\0' ? "; " : " (", tables,
-							database->label);
-	}
-	free(all);
-	ha_text_clean(names.text);
-	return ha_path(names.text[0] != '\0' ? "%s)" : "%s", names.text);
+	return ha_unlogged_names(&reach, NULL);
 }
 
 static bool
 check_unlogged(const HaCreate *plan, HaFault *fault)
 {
-	return plan->given->lose_unlogged || ha_create_count_unlogged(plan->local.data, true) == 0 ||
+	return plan->given->lose_unlogged || ha_pgdata_count_unlogged(plan->local.data, true) == 0 ||
 		ha_fault(fault,
 				 "set these tables (pg_class.relpersistence = 'u') to LOGGED or dump them, or specify --lose-unlogged",
 				 "the server has unlogged tables that contain rows%s; " HA_UNLOGGED_WARNING, name_unlogged(plan).text);

@@ -69,6 +69,4 @@ extern bool ha_create_read_patroni(HaCreate *plan, HaFault *fault);
 extern bool ha_create_make(HaCreate *plan, HaFault *fault);
 extern bool ha_create_start(HaCreate *plan, HaFault *fault);
 
-extern int ha_create_count_unlogged(const char *data, bool with_rows);
-
 #endif

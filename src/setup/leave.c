@@ -51,6 +51,7 @@ static bool
 end_access(HaReach *reach, const HaConfig *config, const HaMember *member, bool own, HaFault *fault)
 {
 	bool can = !own && reach->is_local;
+	bool keeps_backups = true;
 
 	/* R42: those who were left behind are a majority of their own until they hear this member, by the key. */
 	if (config->forced_term != 0 && !ha_set_has(config->voters, member->id))
@@ -61,11 +62,13 @@ end_access(HaReach *reach, const HaConfig *config, const HaMember *member, bool 
 			   member->name);
 		return true;
 	}
-	if (can && ha_rotate(reach, fault))
+	if (can && ha_rotate(reach, &keeps_backups, fault))
 	{
-		printf("the cluster has a new key, so %s no longer has access\n"
-			   "if you use a backup server, replace its key too: see pg_haops backup-key\n",
-			   member->name);
+		printf("the cluster has a new key, so %s no longer has access\n", member->name);
+		if (keeps_backups)
+			puts("the backup server fetches its new key by itself");
+		else
+			puts("if you use a backup server, replace its key too: see pg_haops backup-key");
 		return true;
 	}
 	printf("%s still has the cluster key: run pg_haops rotate-key on a remaining data node\n", member->name);

@@ -10,13 +10,14 @@
 #include "settings/saved.h"
 #include "status/pure/protection.h"
 #include "status/pure/members.h"
+#include "settings/quarantine.h"
 
 #define ORIGIN_FILE "pg_haops.restored"
 #define RECOVERED "recovered"
 
 /* A backup of release 1.2 has no list, but its other facts tell all except the channels' names. */
 static HaPath
-protection_of(const HaSaved *saved, bool had_backup_server)
+protection_of(const HaSaved *saved, const char *data, bool had_backup_server)
 {
 	HaPath at_least = ha_saved_fact(saved, "at_least");
 	HaPath list = ha_path("%s%s", ha_saved_fact(saved, "protection").text,
@@ -25,6 +26,8 @@ protection_of(const HaSaved *saved, bool had_backup_server)
 
 	if (ha_saved_fact(saved, "extensions").text[0] == '\0')
 		list = ha_path("%s" HA_PROTECTION_ANY_CHANNEL ",", list.text);
+	if (ha_quarantine_stops_subscribing(data))
+		list = ha_path("%s" HA_PROTECTION_SUBSCRIPTIONS ",", list.text);
 	if (strtol(at_least.text, NULL, 10) > 0)
 		list = ha_path("%s" HA_PROTECTION_AT_LEAST "%s,", list.text, at_least.text);
 	for (const char *lines = saved->part[HA_SAVED_MEMBERS]; lines != NULL && ha_saved_next_member(&lines, &member);)
@@ -53,7 +56,7 @@ ha_origin_write(const char *data, bool is_recovered, bool had_backup_server, HaF
 	bool ok = ha_files_write_line(data, ORIGIN_FILE, is_recovered ? RECOVERED : "copy", fault) &&
 		(!is_recovered || !ha_saved_read(&saved, NULL, data) ||
 		 (ha_files_write_line(data, HA_SAVED_FORMER_FILE, saved.part[HA_SAVED_MEMBERS], fault) &&
-		  write_missing(data, protection_of(&saved, had_backup_server), fault)));
+		  write_missing(data, protection_of(&saved, data, had_backup_server), fault)));
 
 	ha_saved_free(&saved);
 	return ok;

@@ -2,6 +2,7 @@
  * rotate.c: see rotate.h.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "setup/rotate.h"
@@ -14,11 +15,15 @@
 #include "pgtools/pgconn.h"
 #include "common/process.h"
 #include "status/pure/members.h"
+#include "operate/databases.h"
+#include "pgtools/backup_key.h"
+#include "pgtools/schema.h"
 
 #define LOGIN_US (30 * 1000 * HA_US_PER_MS)
 #define CONNECT_US (15 * 1000 * HA_US_PER_MS)
 #define ASK_US (2 * 1000 * HA_US_PER_MS)
 #define AGAIN_US (100 * HA_US_PER_MS)
+#define PARCEL_SQL "DO LANGUAGE " HA_BACKUP_KEY_ORDER " $1"
 
 /* Whom to ask, and by which keys: a member may have taken a step that others have not, or have joined meanwhile. */
 typedef struct Change
@@ -29,6 +34,7 @@ typedef struct Change
 	HaKey old;
 	bool begun; /* some members use the next one already */
 	bool drawn; /* the new key is of this run */
+	bool *keeps_backups;
 } Change;
 
 /* ---- The steps of member/keyring.h ---- */
@@ -237,6 +243,36 @@ none_left_over(const Change *change, HaFault *fault)
 	return ok;
 }
 
+/* ---- The backup server ---- */
+
+/* One member that has the parcel is enough, because the backup server asks them all. */
+[[nodiscard]] static bool
+leave_parcel(const Change *change)
+{
+	const HaConfig *config = &change->leader.config;
+	HaMemberLogin leader = {&change->old, ha_config_member(config, change->leader.id), "pg_haops", .limit_us = ASK_US};
+	bool is_kept = false;
+	char home[HA_DATABASE_NAME_SIZE];
+	char public_key[HA_BACKUP_KEY_HEX_SIZE] = "";
+	char *parcel = NULL;
+
+	if (ha_pgconn_value(ha_member_login(&leader), HA_SQL(HA_SCHEMA_HOME_SQL), home, sizeof(home), HA_FAULT_IGNORED))
+		leader.database = home;
+	if (ha_pgconn_value(ha_member_login(&leader), HA_SQL("SELECT public_key FROM haops_internal.backup_server_key"),
+						public_key, sizeof(public_key), HA_FAULT_IGNORED))
+		parcel = ha_backup_key_pack(&change->old, &change->next, public_key);
+	for (const HaMember *member = config->member; parcel != NULL && member < config->member + config->member_count;
+		 member++)
+	{
+		if ((member->flags & HA_MEMBER_DATA) != 0 &&
+			ha_pgconn_value(login_by(&change->old, member), HA_SQL_LITERALS(PARCEL_SQL, parcel), NULL, 0,
+							HA_FAULT_IGNORED))
+			is_kept = true;
+	}
+	free(parcel);
+	return is_kept;
+}
+
 /* ---- All of it ---- */
 
 static bool
@@ -290,6 +326,8 @@ carry_out(Change *change, HaFault *fault)
 	/* Once more, now that none can begin: one may have come in by a planted key, and not heed its end. */
 	if ((change->drawn && !none_left_over(change, fault)) || !await_login(change, true, fault))
 		return false;
+	if (*change->keeps_backups)
+		*change->keeps_backups = leave_parcel(change);
 	if (!step_all(change, HA_KEY_USE, fault))
 		return again(fault);
 	reach->contact.key = change->next;
@@ -303,7 +341,7 @@ carry_out(Change *change, HaFault *fault)
 
 /* `earlier`: it was one that had been cut off. */
 static bool
-rotate_once(HaReach *reach, bool *earlier, HaFault *fault)
+rotate_once(HaReach *reach, bool *keeps_backups, bool *earlier, HaFault *fault)
 {
 	static const char from_data[] = "run this command on a data node, and specify its data directory with --data";
 	static Change change;
@@ -313,6 +351,7 @@ rotate_once(HaReach *reach, bool *earlier, HaFault *fault)
 
 	*earlier = false;
 	change.reach = reach;
+	change.keeps_backups = keeps_backups;
 	if (!reach->is_local)
 		return ha_fault(fault, from_data,
 						"cannot rotate the key with --through, because the new key must be saved in a "
@@ -342,11 +381,12 @@ rotate_once(HaReach *reach, bool *earlier, HaFault *fault)
 
 /* The key of a change that was cut off is known to whoever had it then, perhaps a member that was removed since. */
 bool
-ha_rotate(HaReach *reach, HaFault *fault)
+ha_rotate(HaReach *reach, bool *keeps_backups, HaFault *fault)
 {
 	bool earlier;
 
-	if (!rotate_once(reach, &earlier, fault) || (earlier && !rotate_once(reach, &earlier, fault)))
+	if (!rotate_once(reach, keeps_backups, &earlier, fault) ||
+		(earlier && !rotate_once(reach, keeps_backups, &earlier, fault)))
 		return false;
 	/* Only a key that this process has drawn is a new one. */
 	return !earlier ||

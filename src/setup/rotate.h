@@ -9,7 +9,9 @@
 /*
  * From a member with data, whose server runs; all members must answer. No lease is lost, and no connection of a client.
  * False with a fault, which says whether it has to be done again.
+ *
+ * With *keeps_backups, the backup server is passed its next key. That becomes false if none is known to get it.
  */
-extern bool ha_rotate(HaReach *reach, HaFault *fault);
+extern bool ha_rotate(HaReach *reach, bool *keeps_backups, HaFault *fault);
 
 #endif

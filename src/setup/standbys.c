@@ -56,25 +56,25 @@ ha_standbys_tell_commands(const HaStandbys *standbys, const HaLocal *local, cons
 	const char *sudo = as_service ? "sudo " : "";
 	const char *service = as_service ? " --service" : "";
 
-	printf("\nCopy %s to ./key on the other machines, with mode 0600.\n", local->key_file);
+	printf("\n" HA_STANDBYS_KEY_ADVICE, sudo, ha_path_quoted(local->key_file).text);
 	for (int i = 0; i < standbys->count; i++)
 	{
 		if (strcmp(standbys->host[i], first->sql_host) == 0)
 			printf("For the standby on this machine (replace DIR with its data directory):\n"
-				   "  %s%s join -D DIR --name standby%d --through %s --key key --restart%s\n",
+				   "  %s%s join -D DIR --name standby%d --through %s --key - --restart%s\n",
 				   sudo, program().text, i + 1, through.text, service);
 		else
-			printf("On the standby %s%s:\n  %s%s join%s --through %s --key key --restart%s\n", standbys->host[i],
+			printf("On the standby %s%s:\n  %s%s join%s --through %s --key - --restart%s\n", standbys->host[i],
 				   data.text[0] != '\0' ? " (change -D if its data directory differs)" : "", sudo, program().text,
 				   data.text, through.text, service);
 	}
 	if (standbys->count == 0)
 		printf("On each additional node:\n"
-			   "  %s%s join%s --through %s --key key%s\n",
+			   "  %s%s join%s --through %s --key -%s\n",
 			   sudo, program().text, data.text[0] != '\0' ? data.text : " --replace", through.text,
 			   as_service ? service : " --start");
 	if (needs_witness && standbys->count < 2)
 		printf("If the cluster has only two nodes, add a witness on a third machine:\n"
-			   "  %s%s witness --through %s --key key%s\n",
+			   "  %s%s witness --through %s --key -%s\n",
 			   sudo, program().text, through.text, as_service ? service : " -D witness");
 }

@@ -6,6 +6,10 @@
 
 #include "member/local.h"
 
+/* A key that is pasted or piped leaves no file behind. The arguments are "sudo " or nothing, and the key's path. */
+#define HA_STANDBYS_KEY_ADVICE \
+	"Show the cluster key, and paste it when a command asks for it; do not save it in a file:\n  %scat %s\n"
+
 typedef struct HaStandbys
 {
 	int count;

@@ -11,6 +11,7 @@
 #include "common/process.h"
 #include "settings/settings.h"
 #include "status/command_output.h"
+#include "setup/standbys.h"
 
 #define AGAIN_US (500 * HA_US_PER_MS)
 #define EXPIRY_SPARE_S 3
@@ -181,8 +182,8 @@ tell_standby(const HaPatroniMember *member, const char *through, bool as_service
 {
 	HaPath name = ha_takeover_name(member->name);
 
-	printf("On %s:\n  pg_haops join --name %s --address %s --peer %s --through %s --key key --restart%s%s%s\n",
-		   name.text, name.text, address_of(member, false).text, address_of(member, true).text, through,
+	printf("On %s:\n  pg_haops join --name %s --address %s --peer %s --through %s --key - --restart%s%s%s\n", name.text,
+		   name.text, address_of(member, false).text, address_of(member, true).text, through,
 		   as_service ? " --service" : "",
 		   member->priority >= 0 ? ha_path(" --priority %d", member->priority).text : "",
 		   member->web_tags[0] != '\0' ? ha_path(" --set 'pg_haops.web_tags=%s'", member->web_tags).text : "");
@@ -194,9 +195,7 @@ ha_takeover_tell_standbys(const HaTakeover *takeover, const HaLocal *local, cons
 {
 	const HaPatroni *patroni = &takeover->patroni;
 
-	printf("\n"
-		   "Copy %s to ./key on each standby, then run the commands for that standby.\n",
-		   local->key_file);
+	printf("\n" HA_STANDBYS_KEY_ADVICE, as_service ? "sudo " : "", ha_path_quoted(local->key_file).text);
 	for (const HaPatroniMember *member = patroni->member; member < patroni->member + patroni->member_count; member++)
 		if (patroni->leader[0] != '\0' && strcmp(member->name, patroni->leader) != 0)
 			tell_standby(member, peer, as_service);

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "pgtools/pure/auth_rules.h"
+#include "pgtools/backup_key.h"
+#include "pgtools/pure/secret.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -54,6 +56,17 @@ try_file(const char *file, size_t size)
 	free(rules);
 }
 
+static void
+try_secrets(const char *text)
+{
+	HaSpan all = {text, (int) strlen(text)};
+	HaSpan secret = ha_secret_find_in_rules(all);
+
+	require(secret.at == NULL || secret.at + secret.length <= text + all.length);
+	(void) ha_secret_is_in_setting((HaSpan){text, (int) strcspn(text, "\n")});
+	require(ha_backup_key_unpack(&(HaKey){{1}}, "", text) == NULL);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -63,6 +76,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memcpy(text, data, size);
 	try_ledger(text);
 	try_file(text, size);
+	try_secrets(text);
 	free(text);
 	return 0;
 }

@@ -46,6 +46,29 @@ $$;
 COMMENT ON FUNCTION haops_internal.growing_table IS
 'a sentence about the table that has grown most; the history is read only if that is wanted';
 
+-- WAL is a cause only beyond max_wal_size, which PostgreSQL may use in any case.
+CREATE FUNCTION haops_internal.disk_cause(filesystem bigint, is_wanted boolean, OUT growth text, OUT growth_zh text)
+LANGUAGE sql STABLE PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT concat_ws(' ', wal.cause, CASE WHEN has_tables THEN t.growth END),
+		concat(wal.cause_zh, CASE WHEN has_tables THEN t.growth_zh END)
+	FROM (SELECT bool_or(place = 'wal'), bool_or(place <> 'wal') FROM haops.disk_space d WHERE d.filesystem = $1)
+		AS d (has_wal, has_tables)
+	CROSS JOIN haops_internal.growing_table(is_wanted AND has_tables) t
+	LEFT JOIN LATERAL (
+		SELECT format(words, pg_size_pretty(bytes), name), format(words_zh, pg_size_pretty(bytes), name) FROM (
+			SELECT retained_bytes, slot::text, 'Slot %2$s retains %1$s of WAL.', '复制槽 %2$s 保留了 %1$s 的 WAL。'
+			FROM haops.replication_slots
+			UNION ALL
+			SELECT ready_files * pg_size_bytes(current_setting('wal_segment_size')), NULL,
+				'%s of WAL waits for the archive.', '%s 的 WAL 正在等待归档。'
+			FROM haops.wal_archiving) AS held (bytes, name, words, words_zh)
+		WHERE has_wal AND is_wanted IS NOT false AND bytes > pg_size_bytes(current_setting('max_wal_size'))
+		ORDER BY bytes DESC LIMIT 1) AS wal (cause, cause_zh) ON true
+$$;
+COMMENT ON FUNCTION haops_internal.disk_cause IS 'sentences about the WAL and the table that fill a file system';
+
 -- The leader has the lock history of a standby about a minute late.
 CREATE FUNCTION haops_internal.replay_blocker(standby text, OUT session text, OUT cause text, OUT cause_zh text,
 	OUT advice text, OUT advice_zh text)
@@ -89,5 +112,5 @@ CREATE VIEW haops_internal.conflict_alert AS
 COMMENT ON VIEW haops_internal.conflict_alert IS 'source of the rule recovery_conflicts';
 
 GRANT EXECUTE ON FUNCTION haops_internal.statement_label, haops_internal.top_applications, haops_internal.growing_table,
-	haops_internal.replay_blocker TO pg_monitor;
+	haops_internal.disk_cause, haops_internal.replay_blocker TO pg_monitor;
 GRANT SELECT ON haops_internal.deadlock_alert, haops_internal.conflict_alert TO pg_monitor;

@@ -256,15 +256,14 @@ SELECT haops_internal.add_default_rule('disk_used', threshold => 80, critical_th
 	unit => 'percent', keep_firing_for => '5 min', every => '1 min', evaluate_on => 'every node',
 	identified_by => '{path}', remedy => 'TABLE haops_brief.disk_space;', query =>
 	$$SELECT DISTINCT ON (d.filesystem) d.path, pg_size_pretty(d.free_bytes) AS free, d.used_percent AS value, g.*
-		FROM haops.disk_space d, haops_internal.growing_table(d.used_percent > (
+		FROM haops.disk_space d, haops_internal.disk_cause(d.filesystem, d.used_percent > (
 			SELECT least(r.threshold, r.end_threshold) FROM haops.alert_rule r WHERE r.name = 'disk_used')) g
 		ORDER BY d.filesystem, d.place = 'tablespace', d.place, length(d.path), d.path$$,
 	summary => '{node}: the disk of {path} is {value} full, {free} left',
-	description => 'When the disk is full, writes fail or PostgreSQL stops. {growth} Also check for WAL retained by '
-	'slots or archiving, and for temporary files.',
+	description => 'When the disk is full, writes fail or PostgreSQL stops. {growth} Also check for temporary '
+	'files and logs.',
 	summary_zh => '{node}：{path} 所在磁盘已用 {value}，剩余 {free}',
-	description_zh => '磁盘写满后，写入会失败或 PostgreSQL 会停止。{growth_zh}另请检查复制槽或归档保留的 WAL，'
-	'以及临时文件。');
+	description_zh => '磁盘写满后，写入会失败或 PostgreSQL 会停止。{growth_zh}另请检查临时文件和日志。');
 SELECT haops_internal.add_default_rule('checksum_failure', severity => 'critical', threshold => 0, every => '1 min',
 	evaluate_on => 'every node', identified_by => '{datid}', remedy => 'TABLE haops.checksum_failures;', query =>
 	$$SELECT coalesce(c.datname::text, 'pg_global') AS database, c.datid,

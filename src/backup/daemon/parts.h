@@ -239,6 +239,10 @@ extern void ha_backup_remove_leftovers(const HaRepository *repository);
 extern HaBackupMember ha_backup_receive(const HaBackupServer *server, void (*turn)(const HaBackupServer *server));
 extern void ha_backup_schedule(const HaBackupServer *server);
 extern void ha_backup_report(const HaBackupServer *server);
+
+/* next_key.c: the reporter sends the public key, and looks for the next key file while it reaches no leader. */
+extern json_t *ha_backup_public_key(const HaBackupServer *server);
+extern void ha_backup_fetch_next_key(const HaBackupServer *server);
 extern void ha_backup_list(const HaBackupServer *server);
 
 /* Of the reporter, with a stanza: notes how far the leader has archived. */

@@ -13,6 +13,7 @@
 #include "pgtools/pgconn.h"
 #include "common/process.h"
 
+#define NEXT_KEY_EVERY_US (3 * HA_SECOND_US)
 #define TURN_US (100 * HA_US_PER_MS)
 #define DRILLS_REPORTED 100
 #define RATE_FROM_US (600 * HA_SECOND_US)
@@ -121,6 +122,7 @@ compose(const HaBackupServer *server, const HaCatalog *catalog, const HaFault *t
 	size_t count = json_array_size(catalog->drills);
 	char *text;
 
+	json_object_set_new(report, "public_key", ha_backup_public_key(server));
 	for (size_t i = count > DRILLS_REPORTED ? count - DRILLS_REPORTED : 0; i < count; i++)
 	{
 		if (ha_json_text(json_array_get(catalog->drills, i), "drill")[0] != '\0')
@@ -195,12 +197,20 @@ ha_backup_report(const HaBackupServer *server)
 	HaUs again_us = 0;
 	HaUs give_us = 0;
 	HaUs learned_us = ha_clock_now().mono_us;
+	HaUs key_due_us = learned_us + NEXT_KEY_EVERY_US;
 	unsigned changes = 0;
 
 	while (ha_process_pause(TURN_US))
 	{
 		HaUs now_us = ha_clock_now().mono_us;
 
+		if (board->leader.port != 0)
+			key_due_us = now_us + NEXT_KEY_EVERY_US;
+		if (now_us >= key_due_us)
+		{
+			ha_backup_fetch_next_key(server);
+			key_due_us = ha_clock_now().mono_us + NEXT_KEY_EVERY_US;
+		}
 		if (board->leader.port == 0 && now_us - learned_us >= server->order->report_every_us)
 		{
 			learn_from_any(server);

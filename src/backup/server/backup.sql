@@ -18,6 +18,10 @@ CREATE TABLE haops_internal.backup_server (
 COMMENT ON TABLE haops_internal.backup_server IS
 	'source of haops.backup_server; restore drills check last_seen in the restored data';
 
+CREATE TABLE haops_internal.backup_server_key (public_key text, seen timestamptz);
+COMMENT ON TABLE haops_internal.backup_server_key IS 'for which the backup server''s next key is encrypted';
+GRANT SELECT ON haops_internal.backup_server_key TO pg_monitor;
+
 CREATE TABLE haops_internal.backup (
 	backup text, kind text, parent text, state text, reason text, source text, started timestamptz,
 	duration_s numeric(12, 3), size_bytes bigint, timeline bigint, start_lsn pg_lsn, end_lsn pg_lsn,
@@ -132,6 +136,7 @@ LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $$
 	DELETE FROM haops_internal.backup_server;
+	DELETE FROM haops_internal.backup_server_key;
 	DELETE FROM haops_internal.backup;
 	DELETE FROM haops_internal.restore_window;
 	DELETE FROM haops_internal.drill;
@@ -173,6 +178,11 @@ BEGIN
 		INSERT INTO haops_internal.backup_server DEFAULT VALUES;
 	END IF;
 	last_seen := clock_timestamp();
+	-- Whoever else has the present password must not take the place of a backup server that is running.
+	DELETE FROM haops_internal.backup_server_key k
+	WHERE k.public_key = report ->> 'public_key' OR k.seen < last_seen - interval '1 min';
+	INSERT INTO haops_internal.backup_server_key SELECT left(report ->> 'public_key', 64), last_seen
+	WHERE report ->> 'public_key' <> '' AND NOT EXISTS (TABLE haops_internal.backup_server_key);
 	server.last_seen := last_seen;
 	server.requests := '{}';
 	IF report -> 'drills' -> -1 ->> 'verdict' = 'passed'

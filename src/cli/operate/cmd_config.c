@@ -12,6 +12,7 @@
 #include "cli/operate/config_rules.h"
 #include "common/path.h"
 #include "pgtools/conffile.h"
+#include "common/private.h"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true};
 static const char *of_member;
@@ -259,6 +260,7 @@ read_rules_words(const char *verb, int count, char **word)
 int
 ha_cmd_config(int argc, char **argv)
 {
+	HaFault fault = {.text = ""};
 	const char *verb;
 	HaExit code;
 	int operand;
@@ -274,7 +276,13 @@ ha_cmd_config(int argc, char **argv)
 	if (as_json && strcmp(verb, "show") != 0 && strcmp(verb, "diff") != 0 && strcmp(verb, "history") != 0)
 		return ha_command_misuse(&command, "--json can be used only with show, diff and history");
 	code = (rules_of != HA_AUTH_FILE_KINDS ? read_rules_words : read_words)(verb, argc - operand, argv + operand);
-	if (code != HA_EXIT_OK || !ha_reach_open(&reach, &command, &code))
+	if (code != HA_EXIT_OK)
+		return code;
+
+	/* Rules can hold the password of a directory server. */
+	if (rules_of == HA_AUTH_HBA && strcmp(verb, "show") == 0 && !as_json && !ha_private_output(&fault))
+		return ha_command_fail(&command, &fault);
+	if (!ha_reach_open(&reach, &command, &code))
 		return code;
 	code = run(verb);
 	ha_reach_close(&reach);

@@ -5,6 +5,7 @@
 
 #include "cli/commands.h"
 #include "operate/failover_drill.h"
+#include "operate/unlogged.h"
 
 static struct
 {
@@ -17,6 +18,7 @@ static const HaOption options[] = {
 	{"fault", HA_OPTION_TEXT, &given.drill.fault_name, "WHAT", "switchover, kill, freeze or partition"},
 	{"at", HA_OPTION_TEXT, &given.drill.at, "TIME", "start at this time: '2026-12-24 02:00'"},
 	{"accept-loss", HA_OPTION_FLAG, &given.drill.accepts_loss, NULL, "run even if commits are asynchronous"},
+	HA_UNLOGGED_OPTION(given.reach),
 	{"stay", HA_OPTION_FLAG, &given.drill.stays, NULL, "do not switch back to the old leader"},
 	{"wait", HA_OPTION_NUMBER, &given.wait_s, "SECONDS", "how long the old leader may take to rejoin (600)", 1, 864000},
 	HA_REACH_OPTIONS(given.reach),

@@ -6,6 +6,7 @@
 #include "cli/commands.h"
 #include "operate/restart.h"
 #include "status/pure/members.h"
+#include "operate/unlogged.h"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true};
 static HaRestart restart = {.reach = &reach};
@@ -22,6 +23,7 @@ static const HaOption restart_options[] =
 	 {"member", HA_OPTION_TEXT, &only, "NAME", "restart only this standby"},
 	 {"pending", HA_OPTION_FLAG, &restart.only_pending, NULL, "only members with a setting pending restart"},
 	 {"skip-archive", HA_OPTION_FLAG, &reach.skips_archive, NULL, "proceed even if the archive lacks WAL files"},
+	 HA_UNLOGGED_OPTION(reach),
 	 WAIT_OPTION("600"),
 	 {0}};
 

@@ -6,6 +6,7 @@
 #include "cli/commands.h"
 #include "operate/schedule.h"
 #include "operate/switchover.h"
+#include "operate/unlogged.h"
 
 static struct
 {
@@ -22,6 +23,7 @@ static const HaOption switchover_options[] =
 	  "proceed even if this resumes the paused replay\n"
 	  "of a standby other than the target"},
 	 {"skip-archive", HA_OPTION_FLAG, &given.reach.skips_archive, NULL, "proceed even if the archive lacks WAL files"},
+	 HA_UNLOGGED_OPTION(given.reach),
 	 {"dry-run", HA_OPTION_FLAG, &given.switchover.dry_run, NULL, "only check, and show which member would take over"},
 	 {0}};
 

@@ -9,6 +9,7 @@
 #include "manager/machine.h"
 #include "upgrade/major/major.h"
 #include "upgrade/software.h"
+#include "operate/unlogged.h"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true, .allows_standalone = true};
 static bool dry_run;
@@ -34,6 +35,7 @@ static const HaOption options[] =
 	 {"yes-i-accept-loss", HA_OPTION_TEXT, &accepted, "CLUSTER",
 	  "with --go-back: the cluster's name, to skip the\nconfirmation prompt"},
 	 {"skip-archive", HA_OPTION_FLAG, &reach.skips_archive, NULL, "proceed even if the archive lacks WAL files"},
+	 HA_UNLOGGED_OPTION(reach),
 	 {"wait", HA_OPTION_NUMBER, &wait_s, "SECONDS", "how long a member may take to come back (600)", 1, 864000},
 	 {0}};
 

@@ -8,6 +8,7 @@
 #include "common/path.h"
 #include "settings/bring.h"
 #include "web/page_access.h"
+#include "pgtools/pure/secret.h"
 
 #define WORDS_SIZE 200
 
@@ -179,6 +180,9 @@ ha_config_history_undo(const char *ledger, HaAuthFileKind only, int version, cha
 							"run pg_haops config hba history, or config ident history, to list the changes",
 						version == 0 ? "there is no change to undo" : "the history has no such change");
 	ha_ledger_undoing(ledger, version, changes);
+	if (strstr(changes, "= " HA_SECRET_NOT_KEPT) != NULL)
+		return ha_fault(fault, "set the value that you want with pg_haops config set",
+						"the earlier value may have held a secret, so the history has not kept it");
 	for (HaLedgerEntry later; ha_ledger_next_entry(&ledger, &later) && later.version > version;)
 	{
 		HaSpan name = ha_ledger_name(later.after);

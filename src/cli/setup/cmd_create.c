@@ -9,7 +9,7 @@
 #include "common/process.h"
 #include "etcd/store.h"
 #include "manager/server.h"
-#include "operate/unlogged_warning.h"
+#include "operate/unlogged.h"
 #include "settings/quarantine.h"
 #include "setup/create.h"
 #include "setup/defaults.h"
@@ -186,18 +186,13 @@ tell_settings(const HaCreate *plan)
 {
 	const HaLocal *local = &plan->local;
 	HaPath off = given.origin.is_recovered ? (HaPath){""} : ha_quarantine_describe(local->data);
-	long limit_mb;
 
 	ha_settings_tell_overridden(local, &plan->wishes, ha_command_teller());
 	if (!given.initdb && !given.origin.is_recovered)
 		tell_unchecked_archive(plan);
-	if (plan->slots_unlimited &&
-		ha_pgdata_setting_number(local->programs, local->config, "max_slot_wal_keep_size", &limit_mb,
-								 HA_FAULT_IGNORED) &&
-		limit_mb >= 0)
-		ha_command_say("max_slot_wal_keep_size is now %ld MB: any replication slot that falls further behind is "
-					   "invalidated, including your own slots",
-					   limit_mb);
+	if (plan->slots_unlimited)
+		ha_command_say("unless you set max_slot_wal_keep_size, it now follows the room on the WAL disk: a replication "
+					   "slot that would fill the disk is invalidated");
 	if (off.text[0] != '\0')
 		ha_command_say("postgresql.auto.conf turns these off, as in every copy of a member: %s; " HA_QUARANTINE_ADVICE,
 					   off.text);
@@ -205,7 +200,7 @@ tell_settings(const HaCreate *plan)
 		ha_price_tell_create(&plan->standbys, plan->member.sql_port);
 	if (given.sync > 0 && (plan->standbys.count > 0 || given.origin.is_restored))
 		ha_command_say("commits are not synchronous until the first standby has joined");
-	if (ha_create_count_unlogged(local->data, false) > 0)
+	if (ha_pgdata_count_unlogged(local->data, false) > 0)
 		ha_command_say(HA_UNLOGGED_WARNING);
 }
 

@@ -27,9 +27,9 @@ ha_cmd_rotate_key(int argc, char **argv)
 
 	if (!ha_command_read(&command, argc, argv, NULL, &code) || !ha_reach_open(&given.reach, &command, &code))
 		return code;
-	code = ha_rotate(&given.reach, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
+	code = ha_rotate(&given.reach, &(bool){false}, &fault) ? HA_EXIT_OK : ha_command_fail(&command, &fault);
 	if (code == HA_EXIT_OK)
-		printf("the cluster has a new key; to add members from now on, copy the key from \"%s\"\n"
+		printf("the cluster has a new key; to add members from now on, use the key in \"%s\"\n"
 			   "if you use a backup server, replace its key too: see pg_haops backup-key\n",
 			   given.reach.local.key_file);
 	ha_reach_close(&given.reach);

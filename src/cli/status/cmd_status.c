@@ -1,6 +1,7 @@
 /*
  * cmd_status.c: `pg_haops status`: the cluster as its members see it, as a table or as JSON.
  */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,7 +15,9 @@
 #include "common/process.h"
 #include "rejoin/clone/clone_progress.h"
 #include "status/pure/glossary.h"
+#include "common/files.h"
 
+#define WAL_FREE_BYTES_MIN ((uint64_t) 32 << 20) /* A start needs a segment, and its promotion another. */
 #define AGAIN_US (200 * HA_US_PER_MS)
 #define WATCH_US (1000 * HA_US_PER_MS)
 #define ONE_OF_ALL_US (500 * HA_US_PER_MS)
@@ -284,11 +287,29 @@ show_table(const HaStatusView *view)
 
 /* ---- All of it ---- */
 
+/* A server whose WAL disk is full cannot start, and so cannot report that itself. */
+static void
+show_full_disk(void)
+{
+	HaPath wal = ha_path("%s/pg_wal", given.reach.local.data);
+
+	errno = 0;
+	if (!given.reach.is_local || ha_files_space(wal.text) >= WAL_FREE_BYTES_MIN || errno != 0)
+		return;
+	ha_command_print(4, "%s\n  -> %s\n", ha_command_text("the disk of %s is full", wal.text).text,
+					 ha_command_text(
+						 "free space there and start the server, instead of forcing a failover; see \"A full "
+						 "WAL disk\" in docs/runbooks.md")
+						 .text);
+}
+
 static HaExit
 show(const HaStatusView *view, bool answered, const HaFault *fault)
 {
 	if (given.watch && !given.json)
 		printf("%s%s\n", isatty(STDOUT_FILENO) ? "\033[H\033[J" : "\n", ha_moment_text(ha_clock_wall_us()).text);
+	if (!given.json && !(answered && view->asked_answers))
+		show_full_disk();
 	fflush(stdout);
 	if (!answered)
 		return ha_command_fail(&command, fault);

@@ -39,6 +39,7 @@
 #include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 #include "peer/pure/receiver.h"
+#include "cluster/server/backup_keys.h"
 
 static ClientAuthentication_hook_type prev_authentication = NULL;
 
@@ -357,6 +358,8 @@ authenticated(Port *port, int status)
 		admit_backup_server();
 	if (prev_authentication != NULL)
 		prev_authentication(port, status);
+	if (status == STATUS_ERROR)
+		ha_backup_keys_show(port);
 	if (status != STATUS_OK)
 		return;
 	ha_sessions_make_endable();

@@ -19,6 +19,8 @@
 #include "runtime/server/workers.h"
 #include "storage/latch.h"
 #include "utils/builtins.h"
+#include "pgtools/pgdata.h"
+#include "runtime/server/guc.h"
 
 HA_SQL_FUNCTION(ha_api_switchover);
 HA_SQL_FUNCTION(ha_api_pause);
@@ -174,6 +176,11 @@ ha_api_switchover(PG_FUNCTION_ARGS)
 
 	if (!PG_ARGISNULL(0))
 		request.member.id = member_id(status, text_to_cstring(PG_GETARG_TEXT_PP(0)));
+	if (!RecoveryInProgress() && !ha_guc_lose_unlogged && ha_pgdata_count_unlogged(DataDir, true) > 0)
+		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("a change of leader would empty unlogged tables that contain rows"),
+				errhint("\"pg_haops switchover --dry-run\" names them. Set them to LOGGED, or set "
+						"pg_haops.lose_unlogged = on."));
 	PG_RETURN_TEXT_P(ask(status, &request));
 }
 

@@ -44,6 +44,7 @@
 #include "common/private.h"
 #include "pgtools/certificate.h"
 #include "replication/server/hosts.h"
+#include "replication/server/orders.h"
 
 #define MARKER_FILE "rewinding"
 #define WISH_FILE "rejoin"
@@ -458,5 +459,6 @@ ha_preflight_before_recovery(void)
 	sync_at_once();
 	ha_timelines_tidy();
 	ha_unlogged_preserve();
+	ha_orders_make_includes();
 	let_old_collector_go();
 }

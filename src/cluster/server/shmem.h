@@ -33,6 +33,7 @@ typedef struct HaClusterShmem
 	pg_atomic_uint32 stall_limit_ms;
 	pg_atomic_uint32 has_lag_limit;
 	pg_atomic_uint32 auto_clone;	/* 1 = pg_haops.auto_clone is on, and all data is in the data directory */
+	pg_atomic_uint32 lose_unlogged; /* pg_haops.lose_unlogged */
 	pg_atomic_uint32 config_blocks; /* HA_BLOCK_... that come from settings */
 
 	pg_atomic_uint32 checkpoint_tli; /* of the last complete checkpoint */

@@ -34,6 +34,8 @@
 #include "utils/memutils.h"
 #include "etcd/server/relay_process.h"
 #include "fence/server/sessions.h"
+#include "pgtools/pgdata.h"
+#include "cluster/server/shmem.h"
 
 #define RETRY_MS 1000
 #define RESIGNATION_US (50 * HA_US_PER_MS)
@@ -220,6 +222,17 @@ see_the_others_off(void)
 	}
 }
 
+/* A stop looks like a restart, and only this server could bring these rows back (replication/server/unlogged.h). */
+static bool
+asks_for_time(void)
+{
+	if (pg_atomic_read_u32(&ha_cluster_shmem->lose_unlogged) != 0 || ha_pgdata_count_unlogged(DataDir, true) == 0)
+		return false;
+	ereport(LOG, errmsg("pg_haops: the standbys wait for a restart of this server, because unlogged tables have rows"),
+			errhint("Set pg_haops.lose_unlogged = on for an immediate failover."));
+	return true;
+}
+
 static void
 end(HaResignReason reason)
 {
@@ -233,7 +246,10 @@ end(HaResignReason reason)
 	ha_sessions_release_workers();
 	if (engine != NULL)
 	{
-		make_resignation(reason);
+		if (reason == HA_RESIGN_STOPPING && has_lease && asks_for_time())
+			make_resignation(HA_RESIGN_RESTARTING);
+		else
+			make_resignation(reason);
 
 		/* The successor waits for commits with synchronous_commit = off; the shutdown checkpoint may come much later.
 		 */

@@ -65,6 +65,7 @@
 #include "status/pure/event_decode.h"
 #include "replication/server/hosts.h"
 #include "etcd/server/relay_process.h"
+#include "settings/server/wal_limit.h"
 
 #define REJOINED_FILE "rejoined"
 #define REQUESTS_FILE "requests"
@@ -100,6 +101,7 @@ publish_settings(void)
 	pg_atomic_write_u32(&ha_cluster_shmem->has_lag_limit, ha_guc_async_lag_limit_kb != 0);
 	ha_cascade_publish();
 	pg_atomic_write_u32(&ha_cluster_shmem->auto_clone, ha_guc_auto_clone ? 1 : 0);
+	pg_atomic_write_u32(&ha_cluster_shmem->lose_unlogged, ha_guc_lose_unlogged);
 	pg_atomic_write_u32(&ha_cluster_shmem->opening_limit_ms,
 						ha_guc_hook[HA_HOOK_OPENING][0] == '\0' ? 0 :
 																  (uint32) ha_guc_hook_timeout_ms + OPENING_SPARE_MS);
@@ -399,6 +401,7 @@ ha_worker_maintenance_main(Datum arg)
 		ha_auth_files_look(reload);
 		ha_own_lines_look(reload);
 		ha_configuration_look(reload);
+		ha_wal_limit_look(reload);
 		for (size_t i = 0; i < lengthof(duties); i++)
 		{
 			if (duties[i].run != NULL)

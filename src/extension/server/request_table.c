@@ -27,6 +27,8 @@
 #include "upgrade/server/extension_update.h"
 #include "upgrade/server/major_order.h"
 #include "utils/guc.h"
+#include "cluster/server/backup_keys.h"
+#include "pgtools/backup_key.h"
 
 typedef enum Permitted
 {
@@ -51,6 +53,7 @@ typedef struct Request
 
 static const Request requests[] = {
 	{"pg_haops.shown_settings", MEMBERS, ha_shown_settings},
+	{"pg_haops.shown_ledger", MEMBERS, ha_ledger_read},
 	{"pg_haops.shown_hba", MEMBERS, ha_shown_hba},
 	{"pg_haops.shown_ident", MEMBERS, ha_shown_ident},
 	{"pg_haops.shown_hba_text", MEMBERS, ha_shown_hba_text},
@@ -71,6 +74,7 @@ static const Request requests[] = {
 	{"pg_haops_try", MEMBERS, .carry_out = ha_ledger_try},
 	{"pg_haops_store", MEMBERS, .carry_out = ha_ledger_store},
 	{"pg_haops_try_rules", MEMBERS, .carry_out = ha_auth_files_try},
+	{HA_BACKUP_KEY_ORDER, MEMBERS, .carry_out = ha_backup_keys_keep},
 	{"pg_haops_stop", MEMBERS, .carry_out = ha_planned_stop_carry_out},
 	{"pg_haops_event", MEMBERS, .carry_out = ha_reported_event_record},
 	{HA_SCHEMA_CHECK, MEMBERS, .carry_out = ha_extension_update_check},
@@ -117,7 +121,8 @@ answer(const Request *request)
 }
 
 /* A show hook is not told its setting, so each row of a question needs a function of its own. */
-#define QUESTION_ROWS(X) X(0) X(1) X(2) X(3) X(4) X(5) X(6) X(7) X(8) X(9) X(10) X(11) X(12) X(13) X(14) X(15) X(16)
+#define QUESTION_ROWS(X) \
+	X(0) X(1) X(2) X(3) X(4) X(5) X(6) X(7) X(8) X(9) X(10) X(11) X(12) X(13) X(14) X(15) X(16) X(17)
 #define DEFINE_SHOW_HOOK(row) \
 	static const char *show_##row(void) \
 	{ \

@@ -20,12 +20,19 @@
 #include "runtime/server/process_kind.h"
 #include "storage/ipc.h"
 #include "tcop/tcopprot.h"
+#include "catalog/pg_authid.h"
+#include "pgtools/login.h"
+#include "utils/acl.h"
+
+#define END_WAITS_MS 5000 /* for a commit that is still flushing its record */
 
 /* In an entry beside the pid: the client knows that the session can't write. */
-#define END_WAITS_MS 5000 /* for a commit that is still flushing its record */
 #define TOLD 0x80000000u
 /* The same: only a switchover ends it. */
 #define SPARED 0x40000000u
+/* This marks a session that may read data which no longer advances. */
+#define ADMINISTERS 0x20000000u
+#define MARKS (TOLD | SPARED | ADMINISTERS)
 
 /* The others elect a fifth of an election timeout after the end of the lease, and need a moment for it. */
 #define PATIENCE_US_MIN (1200 * HA_US_PER_MS)
@@ -91,12 +98,62 @@ turn_away(void)
 
 static void see_transaction(XactEvent event, void *arg);
 
+static bool
+is_left_behind(void)
+{
+	static HaStatus status;
+
+	return ha_shmem_status(&status) && ha_status_is_left_behind(&status);
+}
+
+static bool
+administers(void)
+{
+	Oid role = get_role_oid(MyProcPort->user_name, true);
+
+	return strcmp(MyProcPort->user_name, HA_LOGIN_BACKUP) == 0 ||
+		(OidIsValid(role) &&
+		 (has_privs_of_role(role, ROLE_PG_MONITOR) || has_privs_of_role(role, get_role_oid("haops_operator", true))));
+}
+
+/*
+ * This runs at the end of the login. Before the database is chosen, PostgreSQL would cache the role's memberships
+ * without pg_database_owner, for the whole session.
+ */
+static void
+mark_administrator(XactEvent event, void *)
+{
+	if (event == XACT_EVENT_PRE_COMMIT && IsInitProcessingMode() && administers())
+		pg_atomic_fetch_or_u32(entry(), ADMINISTERS);
+}
+
+/* libpq tries the next host only after an error that comes before the end of the authentication. */
+static void
+admit_administrator(void)
+{
+	if (!administers())
+		ereport(FATAL, errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				errmsg("this server no longer receives the changes of its cluster"),
+				errdetail("Only superusers and members of pg_monitor or haops_operator can connect."),
+				errhint("Connect to another member."));
+}
+
 void
 ha_sessions_begin(void)
 {
 	bool recovers = RecoveryInProgress();
+	uint32 marks = 0;
 
-	if (!enlist(recovers || is_fenced() ? TOLD : 0) && !recovers)
+	if (recovers || is_fenced())
+		marks |= TOLD;
+	if (recovers && is_left_behind())
+	{
+		admit_administrator();
+		marks |= ADMINISTERS;
+	}
+	else if (recovers)
+		RegisterXactCallback(mark_administrator, NULL);
+	if (!enlist(marks) && !recovers)
 		turn_away();
 	if (recovers && (uint64) ha_clock_boot_us() < pg_atomic_read_u64(&ha_fence_shmem->no_readers_until_us))
 		ereport(FATAL,
@@ -228,7 +285,7 @@ end_sessions(bool all)
 		uint32 session = pg_atomic_read_u32(&ha_fence_shmem->in_flight[i].session);
 
 		if (session != 0 && (all || (session & (TOLD | SPARED)) == 0) &&
-			kill(-(pid_t) (session & ~(TOLD | SPARED)), SIGTERM) == 0)
+			kill(-(pid_t) (session & ~MARKS), SIGTERM) == 0)
 			count++;
 	}
 	return count;
@@ -319,7 +376,7 @@ end_readers(bool reading)
 		uint32 session = pg_atomic_read_u32(&ha_fence_shmem->in_flight[i].session);
 
 		if ((session & (TOLD | SPARED)) == TOLD && TransactionIdIsValid(proc->xmin) == reading &&
-			!TransactionIdIsValid(proc->xid) && kill(-(pid_t) (session & ~TOLD), SIGTERM) == 0)
+			!TransactionIdIsValid(proc->xid) && kill(-(pid_t) (session & ~MARKS), SIGTERM) == 0)
 			count++;
 	}
 	return count;
@@ -340,6 +397,23 @@ make_room(void)
 		ereport(LOG,
 				errmsg("pg_haops: terminated %d sessions that began read-only, to free connections for writers", count),
 				errdetail("This server now accepts writes, and 90%% of its connections were in use."));
+}
+
+/* A pool would keep its sessions for hours. */
+static void
+end_applications(void)
+{
+	int count = 0;
+
+	for (uint32 i = 0; i < ha_fence_shmem->in_flight_count; i++)
+	{
+		uint32 session = pg_atomic_read_u32(&ha_fence_shmem->in_flight[i].session);
+
+		if ((session & MARKS) == TOLD && kill(-(pid_t) (session & ~MARKS), SIGTERM) == 0)
+			count++;
+	}
+	if (count > 0)
+		ereport(LOG, errmsg("pg_haops: terminated %d sessions, because this server receives no more WAL", count));
 }
 
 /* What clients were told on a standby, or without the lease, is over once this server takes writes. */
@@ -366,6 +440,8 @@ ha_sessions_look(void)
 	HaUs timeout_us = pg_atomic_read_u32(&ha_fence_shmem->election_timeout_ms) * HA_US_PER_MS;
 	int count;
 
+	if (RecoveryInProgress() && is_left_behind())
+		end_applications();
 	if (!is_fenced())
 	{
 		if (ha_gate_look(&view) == HA_GATE_OPEN)

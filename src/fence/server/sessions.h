@@ -8,6 +8,8 @@
  * and by SHOW. No setting is changed: when the lease is back the session writes like any other. As soon as there may be
  * another leader, the sessions from before are ended. A server that begins to take writes while it is nearly full ends
  * the sessions that it has told so.
+ *
+ * A standby whose data will not advance refuses and ends the sessions of applications, so that they try the next host.
  */
 #ifndef HA_FENCE_SERVER_SESSIONS_H
 #define HA_FENCE_SERVER_SESSIONS_H

@@ -156,6 +156,9 @@ extern void ha_engine_set_times(HaEngine *engine, HaTimes times);
 
 /* ---- Looking (callable from the world) ---- */
 
+/* This is true while a member of the last release is connected. */
+extern bool ha_engine_has_last_release(const HaEngine *engine);
+
 /* The node, to be read only; its contents change with every turn. */
 extern const HaNode *ha_engine_node(const HaEngine *engine);
 

@@ -81,6 +81,7 @@ ha_view_status(const HaEngine *engine, HaStatus *status)
 	status->upstream = node->upstream;
 	status->reaches = ha_peers_reaches(engine->peers) | ha_relay_link_reaches(engine);
 	status->reached_by = ha_peers_reached_by(engine->peers) | ha_relay_link_reaches(engine);
+	status->is_avoided = ha_peers_avoid_us(engine->peers);
 	status->incompatible = ha_peers_incompatible(engine->peers);
 	memcpy(status->etcd_problem, engine->relay.problem, sizeof(status->etcd_problem));
 	status->summary_count = node->summary_count;
@@ -93,4 +94,10 @@ ha_view_status(const HaEngine *engine, HaStatus *status)
 	status->two_keys = engine->keyring.two;
 	if (engine->world.describe != NULL)
 		engine->world.describe(engine->world.self, status);
+}
+
+bool
+ha_engine_has_last_release(const HaEngine *engine)
+{
+	return ha_peers_have_last_release(engine->peers, 0);
 }

@@ -277,6 +277,14 @@ ha_status_hears_leader(const HaStatus *status)
 }
 
 bool
+ha_status_is_left_behind(const HaStatus *status)
+{
+	return status->pg.state == HA_PG_STANDBY &&
+		(status->role == HA_ROLE_REJOINING || status->role == HA_ROLE_HELD || status->is_avoided ||
+		 (status->pg.told_blocks & HA_BLOCKS_CLONE) != 0 || (status->pg.blocks & HA_BLOCK_OTHER_GENERATION) != 0);
+}
+
+bool
 ha_status_take_summary(HaStatus *status, const HaStatus *other)
 {
 	const HaSummary *own = ha_status_summary(other, other->id);

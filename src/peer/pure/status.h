@@ -58,6 +58,7 @@ typedef struct HaStatus
 	/* Whom it reaches: connections that it opened, and those that were opened to it, authenticated and alive */
 	HaSet reaches;
 	HaSet reached_by;
+	bool is_avoided; /* Running members do not connect to it. Only its own server knows this; it is not sent. */
 
 	/* All members, as the leader last said (or as the leader knows) */
 	uint32_t summary_count;
@@ -100,6 +101,12 @@ extern bool ha_status_opens(const HaStatus *status);
 
 /* This is true if the member has had a heartbeat within half of the election timeout. */
 extern bool ha_status_hears_leader(const HaStatus *status);
+
+/*
+ * This is true of a standby that knows that its data will not advance: it was removed, it needs a rewind or a clone, or
+ * the cluster has moved to another major version.
+ */
+extern bool ha_status_is_left_behind(const HaStatus *status);
 
 /* Copies what the other member says of itself; without a leader nobody else knows. False if it says nothing. */
 extern bool ha_status_take_summary(HaStatus *status, const HaStatus *other);

@@ -2,7 +2,7 @@
  * saved_config.h: the text in which a leader saves its configuration for a restore, and its pieces in the WAL.
  *
  * The leader writes the text into the WAL when it changes, and every member keeps it in its data directory. So each
- * backup and its WAL contain the configuration, with either engine, and protect its secrets as they protect the data.
+ * backup and its WAL contain the configuration, with either engine. Secrets are left out (secret.h).
  *
  * The text has one section for each HaSavedPart. A section begins with a line of its own, such as "[pg_hba.conf]".
  * Readers skip the settings that they do not know, and the words at the end of a member's line.

@@ -22,9 +22,15 @@
 #include "utils/guc.h"
 #include "utils/timestamp.h"
 #include "peer/pure/receiver.h"
+#include "member/local.h"
+#include "pgtools/pure/ledger.h"
+#include "common/files.h"
 
 #define CONF_FILE "server.conf"
 #define CONF_BYTES 4096 /* more than its lines can be */
+
+/* These files lie beside it. See settings/server/sealed.h and settings/server/wal_limit.h. */
+static const char *const includes[] = {HA_LEDGER_FILE, HA_LOCAL_WAL_LIMIT};
 
 /* How soon a standby asks again for WAL; without an upstream each turn would only be a line in the log. */
 #define RETRY_FOLLOWING "250ms"
@@ -201,6 +207,8 @@ make_conf(StringInfo text, const HaOrders *orders)
 
 	nameless.conninfo[orders->claim_at] = '\0';
 	appendStringInfoString(text, "# Written by pg_haops whenever the leader changes. Do not edit: changes are lost.\n");
+	for (size_t i = 0; i < lengthof(includes); i++)
+		set_in_file(text, "include_if_exists", includes[i]);
 	set_in_file(text, "recovery_target_action", "pause"); /* without the library a restore's old target counts */
 	set_in_file(text, "recovery_target_timeline", "latest");
 	set_in_file(text, "synchronous_standby_names", orders->sync_names);
@@ -212,6 +220,19 @@ make_conf(StringInfo text, const HaOrders *orders)
  * Whole, by an exchange of names, without an fsync: it is written anew at every start. The file that it replaces stays
  * for the next time, with room for it: on a full disk a member has to start, and to vote.
  */
+void
+ha_orders_make_includes(void)
+{
+	for (size_t i = 0; i < lengthof(includes); i++)
+	{
+		char path[MAXPGPATH];
+
+		ha_guc_state_path(includes[i], path);
+		if (!ha_files_exists(path))
+			(void) ha_files_write(path, "", 0, 0600, HA_FAULT_IGNORED);
+	}
+}
+
 bool
 ha_orders_write(const HaOrders *orders)
 {

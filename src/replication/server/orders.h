@@ -37,6 +37,9 @@ extern bool ha_orders_equal(const HaOrders *a, const HaOrders *b);
 /* Writes server.conf; false when that fails, with errno. */
 extern bool ha_orders_write(const HaOrders *orders);
 
+/* Of the postmaster: makes the files that server.conf includes, because each reload would log a missing one. */
+extern void ha_orders_make_includes(void);
+
 /* Of the postmaster before recovery: sets what processes inherit as if server.conf named no source of WAL. */
 extern void ha_orders_inherit_none(void);
 

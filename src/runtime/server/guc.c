@@ -23,6 +23,7 @@ int ha_guc_silence_limit_ms = 200;
 int ha_guc_async_lag_limit_kb = 0;
 int ha_guc_pause_limit_s = 8 * 3600;
 bool ha_guc_auto_clone = false;
+bool ha_guc_lose_unlogged = false;
 char *ha_guc_state_directory = NULL;
 char *ha_guc_key_file = NULL;
 char *ha_guc_listen_address = NULL;
@@ -209,6 +210,11 @@ define_limits(void)
 		"The clone waits while another member is being copied. Cloning stops after five failures, and is not "
 		"repeated if it did not help.",
 		&ha_guc_auto_clone, false, PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomBoolVariable(
+		"pg_haops.lose_unlogged", "Accepts that a planned change of leader empties unlogged tables.",
+		"While this is off and such a table has rows, commands refuse to change the leader, and the standbys wait for "
+		"a leader that is stopped, in case it is only restarted.",
+		&ha_guc_lose_unlogged, false, PGC_SIGHUP, 0, NULL, NULL, NULL);
 }
 
 /* The program reads these settings from the files, and passes them to pg_basebackup. */

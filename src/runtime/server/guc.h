@@ -23,6 +23,7 @@ extern int ha_guc_stall_limit_ms;		 /* pg_haops.stall_limit */
 extern int ha_guc_async_lag_limit_kb;	 /* pg_haops.async_lag_limit; 0 = no limit */
 extern int ha_guc_pause_limit_s;		 /* pg_haops.pause_limit; 0 = no limit */
 extern bool ha_guc_auto_clone;			 /* pg_haops.auto_clone */
+extern bool ha_guc_lose_unlogged;		 /* pg_haops.lose_unlogged */
 extern char *ha_guc_state_directory;	 /* pg_haops.state_directory; empty: the default, see ha_guc_state_path() */
 extern char *ha_guc_key_file;			 /* pg_haops.key_file; empty: `key` in the state directory */
 extern char *ha_guc_listen_address;		 /* pg_haops.listen_address: host:port; empty: the member's own peer address */

@@ -29,29 +29,76 @@
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/varlena.h"
+#include "settings/server/sealed.h"
+#include "settings/server/shmem.h"
+#include "utils/memutils.h"
 
-const char *
-ha_ledger_read(void)
+static const char *
+read_file(const char *path)
 {
-	char *text = ha_files_read(HA_LEDGER_FILE, HA_LEDGER_SIZE - 1, NULL);
+	char *text = ha_files_read(path, HA_LEDGER_SIZE - 1, NULL);
 	const char *copy = pstrdup(text != NULL ? text : "");
 
 	free(text);
 	return copy;
 }
 
-static void
-write_file(const char *text, int level)
+static const char *
+opened_path(void)
 {
-	char *present = ha_files_read(HA_LEDGER_FILE, HA_LEDGER_SIZE - 1, NULL);
-	bool same = present != NULL && strcmp(present, text) == 0;
+	char *path = palloc(MAXPGPATH);
 
-	free(present);
-	if (same)
-		return;
-	if (!ha_files_write(HA_LEDGER_FILE, text, strlen(text), 0600, HA_FAULT_IGNORED))
-		ereport(level, (errcode_for_file_access(), errmsg("pg_haops: could not write \"%s\": %m", HA_LEDGER_FILE)));
-	kill(PostmasterPid, SIGHUP);
+	ha_guc_state_path(HA_LEDGER_FILE, path);
+	return path;
+}
+
+/* After a rotation of the key, only the opened copy has the secrets, until the leader has sealed them anew. */
+static const char *
+open_text(const char *sealed)
+{
+	bool is_whole;
+	const char *text = ha_sealed_open(sealed, &is_whole);
+
+	if (!is_whole && ha_ledger_version(read_file(opened_path())) == ha_ledger_version(sealed))
+		return read_file(opened_path());
+	return text;
+}
+
+const char *
+ha_ledger_read(void)
+{
+	return open_text(read_file(HA_LEDGER_FILE));
+}
+
+/* Returns whether the file has changed. */
+static bool
+replace_file(const char *path, const char *text, int level)
+{
+	if (strcmp(read_file(path), text) == 0)
+		return false;
+	if (!ha_files_write(path, text, strlen(text), 0600, HA_FAULT_IGNORED))
+		ereport(level, (errcode_for_file_access(), errmsg("pg_haops: could not write \"%s\": %m", path)));
+	return true;
+}
+
+/* The caller holds AutoFileLock. */
+static void
+write_files(const char *sealed, int level)
+{
+	const char *opened = open_text(sealed);
+	bool changed = replace_file(opened_path(), strcmp(opened, sealed) != 0 ? opened : "", level);
+
+	if (replace_file(HA_LEDGER_FILE, sealed, level) || changed)
+		kill(PostmasterPid, SIGHUP);
+}
+
+/* A member of the last release would pass over the sealed lines, and lose their settings. */
+static const char *
+close_text(const char *text)
+{
+	if (pg_atomic_read_u32(&ha_settings_shmem->has_last_release) != 0)
+		return text;
+	return ha_sealed_close(text);
 }
 
 /* ---- Would this server take it, and start with it? ---- */
@@ -264,12 +311,14 @@ tell_change(const char *text)
 static void
 store(const char *text)
 {
+	const char *sealed = close_text(text);
+
 	LWLockAcquire(AutoFileLock, LW_EXCLUSIVE);
 	if (ha_ledger_version(text) != ha_ledger_version(ha_ledger_read()) + 1)
 		ereport(ERROR, (errmsg("the cluster's settings were changed concurrently by another command")));
-	if (!write_record(text))
+	if (!write_record(sealed))
 		ereport(ERROR, (errmsg("this server is not accepting writes at the moment")));
-	write_file(text, ERROR);
+	write_files(sealed, ERROR);
 	LWLockRelease(AutoFileLock);
 	ereport(LOG, (errmsg("pg_haops: stored version %d of the cluster's settings", ha_ledger_version(text))));
 	tell_change(text);
@@ -301,34 +350,62 @@ ha_ledger_store(const char *text)
 	store(text);
 }
 
+/* A new member has got the sealed file with its copy. */
+static void
+open_once(void)
+{
+	static bool is_done = false;
+
+	if (is_done || !LWLockConditionalAcquire(AutoFileLock, LW_EXCLUSIVE))
+		return;
+	write_files(read_file(HA_LEDGER_FILE), WARNING);
+	LWLockRelease(AutoFileLock);
+	is_done = true;
+}
+
 void
 ha_ledger_repeat(void)
 {
 	static XLogRecPtr written_for = InvalidXLogRecPtr;
+	static TimestampTz sealed_for = 0;
+	TimestampTz key_changed = ha_guc_key_changed();
 	XLogRecPtr checkpoint;
 	const char *text;
 
+	open_once();
 	if (RecoveryInProgress())
 		return;
 	checkpoint = GetRedoRecPtr();
-	if (checkpoint == written_for || !LWLockConditionalAcquire(AutoFileLock, LW_EXCLUSIVE))
+	if ((checkpoint == written_for && key_changed == sealed_for) ||
+		!LWLockConditionalAcquire(AutoFileLock, LW_EXCLUSIVE))
 		return;
-	text = ha_ledger_read();
+	text = close_text(ha_ledger_read());
 	if (text[0] == '\0' || write_record(text))
+	{
 		written_for = checkpoint;
+		sealed_for = key_changed;
+		write_files(text, WARNING);
+	}
 	LWLockRelease(AutoFileLock);
 }
 
 static void
 replay(const char *text, size_t bytes)
 {
-	if (bytes > 0 && text[bytes - 1] == '\0')
-	{
-		char *renamed = ha_renamed_lines_in_ledger(text);
+	MemoryContext memory;
+	MemoryContext recovery;
 
-		write_file(renamed, WARNING);
-		pfree(renamed); /* The context of recovery is never reset. */
-	}
+	if (bytes == 0 || text[bytes - 1] != '\0')
+		return;
+
+	/* The context of recovery is never reset. */
+	memory = AllocSetContextCreate(CurrentMemoryContext, "pg_haops settings", ALLOCSET_SMALL_SIZES);
+	recovery = MemoryContextSwitchTo(memory);
+	LWLockAcquire(AutoFileLock, LW_EXCLUSIVE);
+	write_files(ha_renamed_lines_in_ledger(text), WARNING);
+	LWLockRelease(AutoFileLock);
+	MemoryContextSwitchTo(recovery);
+	MemoryContextDelete(memory);
 }
 
 const HaWalSubject ha_ledger_wal_subject = {HA_LEDGER_RECORD_HEAD, .needs_cluster = true, .replay = replay};

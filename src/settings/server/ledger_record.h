@@ -25,7 +25,8 @@ extern void ha_ledger_store(const char *text);
 /* Of the maintenance worker, every turn. */
 extern void ha_ledger_repeat(void);
 
-/* This function returns this server's file in the current memory context. The text is empty if there is none. */
+/* This function returns this server's file, opened (sealed.h), in the current memory context.
+ * The text is empty if there is none. */
 extern const char *ha_ledger_read(void);
 
 /* An order that carries the file calls this first. */

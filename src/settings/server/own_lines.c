@@ -56,11 +56,18 @@ is_in_block(const Files *files, const ConfigVariable *line)
 		line->sourceline < files->block_end;
 }
 
+bool
+ha_own_lines_is_in_block(const ConfigVariable *line)
+{
+	Files files = read_files();
+
+	return is_in_block(&files, line);
+}
+
 static bool
 is_ours(const Files *files, const ConfigVariable *line)
 {
-	return is_in_block(files, line) || ha_shown_is_in(line, HA_LEDGER_FILE) ||
-		ha_shown_is_in(line, HA_LOCAL_SERVER_CONF);
+	return is_in_block(files, line) || ha_shown_is_in(line, HA_LEDGER_FILE) || ha_shown_is_generated(line);
 }
 
 /* This function returns the line that counts, and sets *own to the last one of the DBA's. Either may be NULL. */

@@ -7,8 +7,15 @@
 #ifndef HA_SETTINGS_SERVER_OWN_LINES_H
 #define HA_SETTINGS_SERVER_OWN_LINES_H
 
+#include "runtime/server/compat.h"
+
+#include "utils/guc.h"
+
 /* The postmaster calls this before it uses any library. It executes itself again if the block has changed. */
 extern void ha_own_lines_follow_at_start(char *const *arguments);
+
+/* This function tells whether the line stands in our block of postgresql.conf. */
+extern bool ha_own_lines_is_in_block(const ConfigVariable *line);
 
 /* The maintenance worker calls this in every turn. It logs each overridden line once. */
 extern void ha_own_lines_look(bool reloaded);

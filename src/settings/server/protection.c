@@ -16,6 +16,10 @@
 #include "settings/server/shown.h"
 #include "status/pure/members.h"
 #include "status/pure/protection.h"
+#include "pgtools/pure/secret.h"
+#include "replication/logicallauncher.h"
+#include "settings/quarantine.h"
+#include "settings/server/configuration.h"
 
 #define SAY_AGAIN_US (2 * HA_SECOND_US)
 #define LIST_BYTES_MAX 65536
@@ -39,6 +43,49 @@ add_channels(StringInfo list)
 	globfree(&found);
 }
 
+static void
+add_once(StringInfo list, const char *kind, const char *name)
+{
+	const char *item = psprintf(",%s%s,", kind, name);
+
+	if (strstr(psprintf(",%s", list->data), item) == NULL)
+		appendStringInfoString(list, item + 1);
+}
+
+static bool
+is_secret(const ConfigVariable *line)
+{
+	StringInfo text = makeStringInfo();
+
+	ha_configuration_add_setting(text, line->name, line->value);
+	return ha_secret_is_in_setting((HaSpan){text->data, text->len - 1}) &&
+		!ha_conf_is_own((HaSpan){text->data, text->len - 1});
+}
+
+/* With `any_value`, every setting counts that has a value, because the new one need not be a secret. */
+static void
+add_settings(StringInfo list, const ConfigVariable *line, bool any_value)
+{
+	for (; line != NULL; line = line->next)
+	{
+		if (ha_shown_is_unsaved(line))
+			add_once(list, HA_PROTECTION_FILE, last_dir_separator(line->filename) + 1);
+		if (any_value && line->value[0] != '\0')
+			add_once(list, HA_PROTECTION_SETTING, line->name);
+		else if (!ha_shown_is_unsaved(line) && !ha_shown_is_generated(line) && is_secret(line))
+			add_once(list, HA_PROTECTION_SETTING, line->name);
+	}
+}
+
+static bool
+has_rules_password(void)
+{
+	const char *rules = ha_shown_hba();
+
+	return ha_secret_find_in_rules((HaSpan){rules, (int) strlen(rules)}).at != NULL &&
+		strstr(rules, HA_SECRET_NOT_KEPT) == NULL;
+}
+
 const char *
 ha_protection_present(const HaStatus *status)
 {
@@ -51,13 +98,26 @@ ha_protection_present(const HaStatus *status)
 	if (status->config.k_min > 0)
 		appendStringInfo(list, HA_PROTECTION_AT_LEAST "%u,", status->config.k_min);
 	add_channels(list);
-	for (const ConfigVariable *line = ha_shown_read_files(); line != NULL; line = line->next)
-	{
-		const char *item = psprintf(HA_PROTECTION_FILE "%s,", last_dir_separator(line->filename) + 1);
+	add_settings(list, ha_shown_read_files(), false);
+	if (has_rules_password())
+		appendStringInfoString(list, HA_PROTECTION_RULES_PASSWORD ",");
+	return list->data;
+}
 
-		if (ha_shown_is_unsaved(line) && strstr(list->data, item) == NULL)
-			appendStringInfoString(list, item);
-	}
+/* Returns the items that are not missing, between commas. */
+static const char *
+list_restored(const HaStatus *status)
+{
+	StringInfo list = makeStringInfo();
+	const char *pglogical = GetConfigOption(HA_QUARANTINE_PGLOGICAL, true, false);
+
+	appendStringInfo(list, ",%s", ha_protection_present(status));
+	add_settings(list, ha_shown_read_files(), true);
+	if (max_logical_replication_workers > 0 &&
+		(pglogical == NULL || strcmp(pglogical, HA_QUARANTINE_PGLOGICAL_OFF) != 0))
+		appendStringInfoString(list, HA_PROTECTION_SUBSCRIPTIONS ",");
+	if (strstr(ha_shown_hba(), HA_SECRET_NOT_KEPT) == NULL)
+		appendStringInfoString(list, HA_PROTECTION_RULES_PASSWORD ",");
 	return list->data;
 }
 
@@ -65,7 +125,7 @@ ha_protection_present(const HaStatus *status)
 static const char *
 strike_off(char *file, const HaStatus *status)
 {
-	const char *present = psprintf(",%s", ha_protection_present(status));
+	const char *present = list_restored(status);
 	StringInfo lines = makeStringInfo();
 	StringInfo named = makeStringInfo();
 	bool changed = false;

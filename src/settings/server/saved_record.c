@@ -21,6 +21,7 @@
 #include "settings/server/shown.h"
 #include "utils/builtins.h"
 #include "status/pure/members.h"
+#include "pgtools/pure/secret.h"
 
 #define LOCALES_FILE "locales"
 #define LIST_BYTES_MAX 3000
@@ -28,13 +29,39 @@
 /* A file can be edited without a reload, as for a setting that needs a restart. */
 #define READ_EVERY_US (30 * HA_SECOND_US)
 
+/* An earlier line for the same name must not count in the place of a secret. */
+static void
+add_settings(StringInfo text, const char *settings)
+{
+	for (HaSpan line; ha_conf_next(&settings, &line);)
+	{
+		if (!ha_secret_is_in_setting(line) && !ha_secret_is_in_setting(ha_conf_find(settings, ha_conf_name(line))))
+			appendStringInfo(text, "%.*s\n", line.length, line.at);
+	}
+}
+
+static void
+add_without_passwords(StringInfo text, const char *rules)
+{
+	for (HaSpan secret; (secret = ha_secret_find_in_rules((HaSpan){rules, (int) strlen(rules)})).at != NULL;)
+	{
+		appendStringInfo(text, "%.*s" HA_SECRET_NOT_KEPT, (int) (secret.at - rules), rules);
+		rules = secret.at + secret.length;
+	}
+	appendStringInfoString(text, rules);
+}
+
 /* Adds a value of shown.h without its first line. Returns false if that says that the files have an error. */
 static bool
 add_shown(StringInfo text, HaSavedPart part, const char *shown)
 {
 	if (strncmp(shown, "ok\n", strlen("ok\n")) != 0)
 		return false;
-	appendStringInfo(text, "%s\n%s", ha_saved_headings[part], shown + strlen("ok\n"));
+	appendStringInfo(text, "%s\n", ha_saved_headings[part]);
+	if (part == HA_SAVED_SETTINGS || part == HA_SAVED_ALTERED)
+		add_settings(text, shown + strlen("ok\n"));
+	else
+		add_without_passwords(text, shown + strlen("ok\n"));
 	return true;
 }
 
@@ -155,6 +182,7 @@ add_cluster(StringInfo text, const HaStatus *status)
 static const char *
 compose(const HaStatus *status)
 {
+	StringInfo command_line = makeStringInfo();
 	StringInfoData text;
 
 	initStringInfo(&text);
@@ -162,7 +190,8 @@ compose(const HaStatus *status)
 	if (!add_shown(&text, HA_SAVED_SETTINGS, ha_shown_settings()))
 		return NULL;
 	for (const ConfigVariable *line = ha_configuration_command_line(); line != NULL; line = line->next)
-		ha_configuration_add_setting(&text, line->name, line->value);
+		ha_configuration_add_setting(command_line, line->name, line->value);
+	add_settings(&text, command_line->data);
 	return add_shown(&text, HA_SAVED_ALTERED, ha_shown_altered()) &&
 			add_rules(&text, HA_SAVED_HBA, HbaFileName, ha_shown_hba()) &&
 			add_rules(&text, HA_SAVED_IDENT, IdentFileName, ha_shown_ident()) ?

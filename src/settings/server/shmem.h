@@ -24,6 +24,8 @@ typedef struct HaSettingsShmem
 	pg_atomic_uint32 locks_out;				/* this standby would refuse a client of the leader */
 	pg_atomic_uint32 admits_no_client;		/* set by a member's session: pg_hba.conf rejects all of `logins` */
 
+	pg_atomic_uint32 has_last_release; /* The ha worker is connected to a member of release 1.3. */
+
 	HaSeenLogins logins;
 	HaRejection rejection[HA_REJECTIONS_MAX]; /* The lock of `logins` protects these too. */
 	pg_atomic_uint32 unfit;					  /* HA_UNFIT_... (fitness.h) */

@@ -35,6 +35,12 @@ ha_shown_is_in(const ConfigVariable *line, const char *name)
 }
 
 bool
+ha_shown_is_generated(const ConfigVariable *line)
+{
+	return ha_shown_is_in(line, HA_LOCAL_SERVER_CONF) || ha_shown_is_in(line, HA_LOCAL_WAL_LIMIT);
+}
+
+bool
 ha_shown_is_unsaved(const ConfigVariable *line)
 {
 	size_t length = strlen(line->filename);
@@ -88,7 +94,7 @@ show_part(Part part)
 	for (const ConfigVariable *line = head; line != NULL; line = line->next)
 	{
 		later = later || ha_shown_is_in(line, HA_LEDGER_FILE);
-		if (ha_shown_is_in(line, HA_LOCAL_SERVER_CONF) || (part != ALL_FILES && ha_shown_is_in(line, HA_LEDGER_FILE)) ||
+		if (ha_shown_is_generated(line) || (part != ALL_FILES && ha_shown_is_in(line, HA_LEDGER_FILE)) ||
 			(part == OWN_FILES && ha_shown_is_unsaved(line)))
 			continue;
 		if (part != LATER_PLACES)
@@ -307,7 +313,7 @@ ha_shown_places(void)
 
 		unsaved = unsaved || (ha_shown_is_unsaved(line) && !lies_inside(line->filename));
 		if (ha_conf_is_own(span) || ha_shown_is_unsaved(line) || ha_shown_is_in(line, HA_LEDGER_FILE) ||
-			ha_shown_is_in(line, HA_LOCAL_SERVER_CONF))
+			ha_shown_is_generated(line))
 			continue;
 		private = private || (line->value[0] != '\0' && ha_conf_may_be_secret(span) && !is_public(line->filename));
 		outside = outside || !lies_inside(line->filename);

@@ -47,6 +47,9 @@ extern const ConfigVariable *ha_shown_read_files(void);
 /* This function tells whether the line stands in the file of pg_haops that has this name. */
 extern bool ha_shown_is_in(const ConfigVariable *line, const char *name);
 
+/* This function tells whether a worker has written the line for this machine alone. */
+extern bool ha_shown_is_generated(const ConfigVariable *line);
+
 /* This function tells whether the line stands in a file that is neither saved nor copied to a joining member. */
 extern bool ha_shown_is_unsaved(const ConfigVariable *line);
 

@@ -198,6 +198,22 @@
 	  "文件 %1 中的设置不在备份中，恢复之后一直缺失", \
 	  "create the file again on each data node, include it in postgresql.conf, and reload\n" HA_PROBLEM_DISMISS, \
 	  "在每个数据节点上重建该文件，在 postgresql.conf 中包含它，然后重载配置\n" HA_PROBLEM_DISMISS_ZH) \
+	X(MISSING_SETTING, "missing_since_recovery", WARNING, \
+	  "%1 may hold a secret, so it is in no backup, and is missing since the recovery", \
+	  "%1 可能含有机密，因此不在备份中，恢复之后一直缺失", \
+	  "set it again with pg_haops config set\n" HA_PROBLEM_DISMISS, \
+	  "用 pg_haops config set 重新设置\n" HA_PROBLEM_DISMISS_ZH) \
+	X(MISSING_RULES_PASSWORD, "missing_since_recovery", WARNING, \
+	  "the LDAP and RADIUS passwords of pg_hba.conf are in no backup, so those logins fail since the recovery", \
+	  "pg_hba.conf 中的 LDAP 和 RADIUS 密码不在备份中，恢复之后这些登录会失败", \
+	  "enter them again with pg_haops config hba edit\n" HA_PROBLEM_DISMISS, \
+	  "用 pg_haops config hba edit 重新填写\n" HA_PROBLEM_DISMISS_ZH) \
+	X(MISSING_SUBSCRIPTIONS, "missing_since_recovery", WARNING, \
+	  "subscriptions are off since the recovery, because their publishers do not send the lost changes again", \
+	  "恢复之后订阅一直关闭，因为发布端不会重发已丢失的变更", \
+	  "create them again with empty tables; then remove their line from postgresql.auto.conf on each node, and " \
+	  "restart\n" HA_PROBLEM_DISMISS, \
+	  "清空相应的表并重建订阅，然后在每个节点的 postgresql.auto.conf 中删除对应的行并重启\n" HA_PROBLEM_DISMISS_ZH) \
 	X(CUT_OFF, "cut_off", CRITICAL, "%1 cannot reach the leader %2, which other voters still hear", \
 	  "%1 无法连接主库 %2，但其他投票成员仍能收到它的心跳", \
 	  "check the network and the firewall between %1 and %2; pg_haops status on another member shows the cluster", \

@@ -12,5 +12,8 @@
 #define HA_PROTECTION_CHANNEL "channel "
 #define HA_PROTECTION_ANY_CHANNEL "any channel" /* Release 1.2 has not saved their names. */
 #define HA_PROTECTION_FILE "file "
+#define HA_PROTECTION_SETTING "setting " /* Its value may be a secret (pgtools/pure/secret.h). */
+#define HA_PROTECTION_RULES_PASSWORD "password in pg_hba.conf"
+#define HA_PROTECTION_SUBSCRIPTIONS "subscriptions"
 
 #endif

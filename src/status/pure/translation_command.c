@@ -36,6 +36,10 @@ const HaTranslation ha_translations_command[] = {
 	{"could not open a replication connection from this machine to %s: %s", "无法从本机建立到 %1 的复制连接：%2"},
 	{"put the rules of pg_haops at the top of that member's pg_hba.conf, as on the other members, and reload",
 	 "请参照其他成员，将 pg_haops 的规则放在该成员 pg_hba.conf 的最前面，然后重载配置"},
+	{"the disk of %s is full", "%1 所在的磁盘已满"},
+	{"free space there and start the server, instead of forcing a failover; see \"A full WAL disk\" in "
+	 "docs/runbooks.md",
+	 "请释放该磁盘的空间并启动服务器，不要强制切换；参见 docs/zh-CN/runbooks.md 的“WAL 磁盘写满”"},
 	{"unlogged tables and sequences are reset by a crash and by every change of leader (failover, switchover, "
 	 "rolling restart), but survive a clean restart if the leader stays the same",
 	 "UNLOGGED 表和序列在崩溃后以及每次主库变更（故障切换、计划切换、滚动重启）后都会被重置，"

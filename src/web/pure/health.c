@@ -7,6 +7,7 @@
 #include "web/pure/health.h"
 
 #define READINESS_LAG_BYTES (INT64_C(1024) * 1024) /* Patroni's default */
+#define CUT_OFF_US (30 * HA_SECOND_US)
 #define TAG_PREFIX "tag_"
 
 /* What a server can be; several at once. */
@@ -134,6 +135,26 @@ ha_health_streams(const HaSnapshot *snapshot)
 	return ha_health_lag_bytes(snapshot) >= 0 && !snapshot->status.pg.no_wal;
 }
 
+bool
+ha_health_is_current(const HaSnapshot *snapshot)
+{
+	const HaStatus *status = &snapshot->status;
+	const HaSummary *own = ha_status_summary(status, status->id);
+
+	if (status->leader != 0 && status->timeout_left_us != 0)
+		return ha_health_streams(snapshot);
+	return (status->reaches & ~ha_set_of(status->id)) != 0 &&
+		(own == NULL || (own->blocks & HA_BLOCK_LEADER_HEARD) == 0);
+}
+
+/* The others may be writing, and this standby would never show it. */
+static bool
+is_cut_off(const HaSnapshot *snapshot)
+{
+	return !ha_health_is_current(snapshot) &&
+		(snapshot->current_us == 0 || snapshot->now_us - snapshot->current_us >= CUT_OFF_US);
+}
+
 /* The leader's position, or else the last known one. 0 for an isolated standby: the others may well be writing. */
 static HaLsn
 newest_lsn(const HaSnapshot *snapshot)
@@ -185,11 +206,8 @@ what_it_is(const HaSnapshot *snapshot, const HaHealthQuery *query, int64_t limit
 	if (snapshot->standalone)
 		return is;
 
-	/* One that must be rewound shows rows that are lost, one that needs a clone will never show a new row, and one
-	 * whose logins do not work shows none. */
-	if (status->pg.state != HA_PG_STANDBY || status->role == HA_ROLE_REJOINING || status->role == HA_ROLE_HELD ||
-		(status->pg.told_blocks & (HA_BLOCKS_CLONE | HA_BLOCK_LOGINS_FAIL | HA_BLOCK_LOGINS_HANG)) != 0 ||
-		(status->pg.blocks & HA_BLOCK_OTHER_GENERATION) != 0 || snapshot->no_readers ||
+	if (status->pg.state != HA_PG_STANDBY || ha_status_is_left_behind(status) || is_cut_off(snapshot) ||
+		(status->pg.told_blocks & (HA_BLOCK_LOGINS_FAIL | HA_BLOCK_LOGINS_HANG)) != 0 || snapshot->no_readers ||
 		(limit_bytes >= 0 && !is_within(snapshot, query->received, limit_bytes)))
 		return is;
 	if (query->replication_state != NULL && !(streams && strcmp(query->replication_state, "streaming") == 0))

@@ -40,6 +40,9 @@ extern bool ha_health_tags_valid(const char *tags);
 /* Does this standby get the present leader's WAL? */
 extern bool ha_health_streams(const HaSnapshot *snapshot);
 
+/* Does this standby get the leader's WAL, or is it in contact with members that have no leader either? */
+extern bool ha_health_is_current(const HaSnapshot *snapshot);
+
 /* Bytes that this standby has not replayed of what the leader had at its last heartbeat; -1 = not known. */
 extern int64_t ha_health_lag_bytes(const HaSnapshot *snapshot);
 

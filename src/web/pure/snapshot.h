@@ -14,6 +14,7 @@ typedef struct HaSnapshot
 	uint64_t refused;		 /* commits that the fence has refused */
 	uint64_t unacknowledged; /* commits that were written, and not acknowledged */
 	bool no_readers;		 /* a standby that lets nobody in, as before hot standby has begun */
+	HaUs current_us;		 /* ha_health_is_current() was last true then; 0 = never since the start */
 	HaUs taken_us;			 /* BOOTTIME */
 
 	/* Without a cluster the sender worker writes these, `taken_us` and `status.pg`. */

@@ -9,6 +9,7 @@
 #include "access/xlogrecovery.h"
 #include "common/clock.h"
 #include "fence/server/shmem.h"
+#include "web/pure/health.h"
 
 static HaBoard *board; /* NULL = it could not be made */
 static int board_fd = -1;
@@ -44,6 +45,8 @@ ha_web_board_status(const HaStatus *status)
 	snapshot.refused = pg_atomic_read_u64(&ha_fence_shmem->refused);
 	snapshot.unacknowledged = pg_atomic_read_u64(&ha_fence_shmem->unacknowledged);
 	snapshot.taken_us = ha_clock_boot_us();
+	if (ha_health_is_current(&snapshot))
+		snapshot.current_us = snapshot.taken_us;
 	snapshot.no_readers = status->pg.state == HA_PG_STANDBY &&
 		(!HotStandbyActive() || (uint64) snapshot.taken_us < pg_atomic_read_u64(&ha_fence_shmem->no_readers_until_us));
 	ha_board_put_snapshot(board, &snapshot);

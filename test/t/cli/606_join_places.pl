@@ -101,7 +101,7 @@ HaBackup::write_file($conf, HaBackup::read_file($conf) . "pg_haops.on_opening = 
 push @create, qw(--sync 0 --lose-unlogged);
 like(told(@create), qr/copy of a member, and still has that member's pg_haops.on_opening/,
 	'a copy runs no hook of its origin unasked');
-like(told(@create, '--set', 'pg_haops.on_opening='), qr/first member.*max_slot_wal_keep_size is/s,
+like(told(@create, '--set', 'pg_haops.on_opening='), qr/first member.*max_slot_wal_keep_size, it now follows/s,
 	'a new limit is said');
 unlike(HaBackup::read_file($altered), qr/monitor/, 'its rules are evaluated again');
 like(HaBackup::read_file($conf), qr/host=a.*^primary_conninfo = ''/ms, 'and its copies follow no primary of old');

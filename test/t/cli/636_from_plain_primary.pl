@@ -19,7 +19,7 @@ sub type
 		'/srv/pg/data' => $cluster->data($name), 'psql -X' => "psql -X -d postgres -h $dir -p $node{$name}{port}",
 		'10.0.0.1 user=replicator' => "$dir port=$node{first}{port} application_name=second",
 		'-c fast' => "-c fast && echo 'port = $node{$name}{port}' >>" . $cluster->data($name) . '/postgresql.conf',
-		'--key key' => '--key ' . $cluster->state_file('first', 'key'),
+		'--key -' => '--key - <' . $cluster->state_file('first', 'key'),
 		'--through 10.0.0.1' => '--through ' . $cluster->place('first', 'peer'),
 		map { ("--address 10.0.0.$_" => '--address ' . $cluster->place($name, 'port') . ' --peer '
 			. $cluster->place($name, 'peer')) } 1, 2);

@@ -85,7 +85,7 @@ $cluster->sql('n2', "SELECT pg_create_physical_replication_slot(name) FROM unnes
 	. ' WHERE name NOT IN (SELECT slot_name FROM pg_replication_slots)');
 my $inode = (stat $cluster->data('n2') . '/base/5/1259')[1];
 my ($join) = $steps =~ /^  (pg_haops join .*)/m;
-$cluster->run_ok(split(' ', $join =~ s/--key key|--peer \S+|'//gr), '--key', $cluster->key, '--peer',
+$cluster->run_ok(split(' ', $join =~ s/--key -|--peer \S+|'//gr), '--key', $cluster->key, '--peer',
 	$cluster->place('n2', 'peer'), '--data', $cluster->data('n2'), '--log', $cluster->dir . '/n2.log');
 $cluster->until_ready('n1');
 $cluster->until_synchronous('n2');

@@ -68,7 +68,7 @@ $cluster->stop('n1');
 $cluster->until_writable(undef, 'n2');
 $cluster->start('n1');
 program(qw(status --wait 30));
-like(program(qw(restart --rolling)), qr/^0\|.*unlogged/s, 'a rolling restart warns');
+like(program(qw(switchover --to n1)), qr/^0/, 'the old leader leads again');
 is(contents(), $reset, 'another leader in between resets everything');
 is(scalar links(), 0, 'and leaves no links');
 done_testing();

@@ -20,7 +20,7 @@ static int
 start(void **state)
 {
 	(void) state;
-	snapshot = (HaSnapshot){.taken_us = 1000, .now_us = 2000};
+	snapshot = (HaSnapshot){.current_us = 1000, .taken_us = 1000, .now_us = 2000};
 	*status = (HaStatus){.id = 2, .leader = 1, .term = 7, .joined_term = 7, .role = HA_ROLE_FOLLOWER};
 	sample_config(&status->config);
 	status->config.rule.sync = false;
@@ -115,6 +115,21 @@ without_a_leader_the_last_position_counts(void **state)
 }
 
 static void
+a_standby_that_is_cut_off_fails_after_half_a_minute(void **state)
+{
+	(void) state;
+	snapshot.now_us = snapshot.taken_us = snapshot.current_us + 30 * HA_SECOND_US;
+	EXPECT("/replica", NULL, YES);
+	status->timeout_left_us = 0;
+	EXPECT("/replica", NULL, NO);
+	EXPECT("/liveness", NULL, YES);
+	status->reaches = ha_set_of(3);
+	EXPECT("/replica", NULL, YES);
+	status->summary[status->summary_count++] = (HaSummary){.id = 2, .blocks = HA_BLOCK_LEADER_HEARD};
+	EXPECT("/read-only", NULL, NO);
+}
+
+static void
 no_readers_for_a_standby_that_has_diverged_or_is_unknown(void **state)
 {
 	(void) state;
@@ -157,6 +172,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(the_lease_alone_makes_a_primary, start),
 		cmocka_unit_test_setup(lags, start),
+		cmocka_unit_test_setup(a_standby_that_is_cut_off_fails_after_half_a_minute, start),
 		cmocka_unit_test_setup(patronis_arguments, start),
 		cmocka_unit_test_setup(without_a_leader_the_last_position_counts, start),
 		cmocka_unit_test_setup(no_readers_for_a_standby_that_has_diverged_or_is_unknown, start),
