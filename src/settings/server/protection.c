@@ -68,11 +68,11 @@ add_settings(StringInfo list, const ConfigVariable *line, bool any_value)
 {
 	for (; line != NULL; line = line->next)
 	{
+		bool is_saved = !ha_shown_is_unsaved(line) && !ha_shown_is_generated(line);
+
 		if (ha_shown_is_unsaved(line))
 			add_once(list, HA_PROTECTION_FILE, last_dir_separator(line->filename) + 1);
-		if (any_value && line->value[0] != '\0')
-			add_once(list, HA_PROTECTION_SETTING, line->name);
-		else if (!ha_shown_is_unsaved(line) && !ha_shown_is_generated(line) && is_secret(line))
+		if ((any_value && line->value[0] != '\0') || (is_saved && is_secret(line)))
 			add_once(list, HA_PROTECTION_SETTING, line->name);
 	}
 }

@@ -91,7 +91,8 @@ write_limit(const char *text)
 	present = ha_files_read(path, MAXPGPATH, NULL);
 	is_same = strcmp(present != NULL ? present : "", text) == 0;
 	free(present);
-	return is_same || (ha_files_write(path, text, strlen(text), 0600, HA_FILE_WARN) && kill(PostmasterPid, SIGHUP) == 0);
+	return is_same ||
+		(ha_files_write(path, text, strlen(text), 0600, HA_FILE_WARN) && kill(PostmasterPid, SIGHUP) == 0);
 }
 
 /* Only the end of a checkpoint gives a slot up, and a spread one can take longer than the reserve lasts. */

@@ -6,7 +6,7 @@ use Test::More;
 use HaOps;
 use HaWire;
 
-my $cluster = HaOps->new(nodes => 2, witnesses => 1);
+my $cluster = HaOps->new(nodes => 2, witnesses => 1, sync => 0);
 my $leader = $cluster->until_writable;
 my ($standby) = $cluster->others($leader);
 

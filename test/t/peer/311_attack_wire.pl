@@ -121,6 +121,9 @@ sub pretend
 				map { ("SSL_${_}_file" => "$cluster->{dir}/false.$_") } qw(cert key));
 		}
 		sysread($client, $answer, 8192) if $client;
+
+		# The leader also pings the address of a silent member. That names the role, which is the same in every cluster.
+		next if $answer eq "user\0haops_replicator\0database\0haops_replicator\0\0";
 		print $out $answer eq '' ? 'left' : 'said ' . unpack('H*', $answer), "\n";
 	}
 	POSIX::_exit(0);
