@@ -1,5 +1,5 @@
 /*
- * test_create.c: the checks of create, in a directory whose name has the characters of a pattern.
+ * test_pgdata_unlogged.c: counts unlogged tables, in a directory whose name has the characters of a pattern.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "common/files.h"
-#include "setup/create.h"
+#include "pgtools/pgdata.h"
 #include "test/unit/support/folder.h"
 
 static void
@@ -25,10 +25,10 @@ test_unlogged_rows(void **state)
 
 		assert_true(ha_files_make_directory(ha_path("%s/base/5", data.text).text, 0700, HA_FAULT_IGNORED));
 		folder_write(ha_path("%s/base/5/16384_init", data.text).text, "", 0, 0600);
-		assert_int_equal(ha_create_count_unlogged(data.text, false), 1);
-		assert_int_equal(ha_create_count_unlogged(data.text, true), 0);
+		assert_int_equal(ha_pgdata_count_unlogged(data.text, false), 1);
+		assert_int_equal(ha_pgdata_count_unlogged(data.text, true), 0);
 		folder_write(ha_path("%s/base/5/16384", data.text).text, "row", 3, 0600);
-		assert_int_equal(ha_create_count_unlogged(data.text, true), 1);
+		assert_int_equal(ha_pgdata_count_unlogged(data.text, true), 1);
 	}
 	assert_true(ha_files_remove_tree(folder.path, HA_FAULT_IGNORED));
 }
