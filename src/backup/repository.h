@@ -17,6 +17,10 @@
 #include "rejoin/clone/clone.h"
 #include "common/path.h"
 
+/* The backup server's private key is in a note of this name. The root may have a copy of its key file. */
+#define HA_REPOSITORY_IDENTITY "identity"
+#define HA_REPOSITORY_KEY_COPY "renewed.key"
+
 /* Where pgBackRest keeps backups and WAL in our place (pgbackrest/pgbackrest.h). */
 typedef struct HaStanza
 {

@@ -172,7 +172,7 @@ continue_archive(const HaRestore *restore, const HaLocal *local, HaFault *fault)
 	if (!ha_pgdata_setting(local->programs, local->config, "restore_command", value, fault))
 		return false;
 	if (strstr(ha_saved_fact(&restore->saved, "protection").text, "archive_command,") != NULL)
-		doubt = "its command may have held a secret, so it is in no backup, and must be set again";
+		doubt = "its command may have held a secret, so it was not saved, and must be set again";
 	else if (value[0] == '\0' && !ha_repository_has_stanza(repository))
 		doubt = "restore_command is not set, so it is unknown whether the archive already has that timeline";
 	else if (ha_archived_tli_max(local, control.tli - 1) >= control.tli)

@@ -133,12 +133,19 @@ write_settings(HaRestore *restore, HaFault *fault)
 		ha_files_write_line(work.text, "pg_hba.conf", "local all all trust", fault);
 }
 
+#define OWN_SECRETS 3
+
 static HaCell
 read_only_cell(const HaRestore *restore)
 {
-	HaCell cell = {.hidden = {restore->key_file.text}};
+	static HaPath identity;
+	static HaPath key_copy;
+	const HaRepository *repository = restore->plan->catalog->repository;
+	HaCell cell = {.hidden = {restore->key_file.text, identity.text, key_copy.text}};
 
-	ha_pgbackrest_list_secrets(restore->plan->catalog->repository, cell.hidden + 1);
+	identity = ha_repository_path(repository, "notes/" HA_REPOSITORY_IDENTITY ".json");
+	key_copy = ha_path("%s/" HA_REPOSITORY_KEY_COPY, repository->root);
+	ha_pgbackrest_list_secrets(repository, cell.hidden + OWN_SECRETS);
 	return cell;
 }
 

@@ -64,6 +64,6 @@ ha_unlogged_check(const HaReach *reach, const HaStatus *leader, HaFault *fault)
 	return ha_fault(fault,
 					"set these tables to LOGGED, or accept the loss: once with --lose-unlogged, or permanently with "
 					"pg_haops config set pg_haops.lose_unlogged=on",
-					"a change of leader would empty unlogged tables that contain rows%s",
+					"a change of leader would empty unlogged tables that may contain rows%s",
 					ha_unlogged_names(reach, self).text);
 }

@@ -14,6 +14,7 @@
 #include "common/files.h"
 #include "common/mac.h"
 #include "common/private.h"
+#include "common/prompt.h"
 #include "common/pure/bom.h"
 
 enum
@@ -151,18 +152,16 @@ static HaKeyError
 read_digits(int fd, HaKey *key)
 {
 	char line[4 * DIGITS];
-	bool is_typed = isatty(fd);
 	size_t length = 0;
-	ssize_t count;
+	ssize_t count = 0;
 	HaKeyError error;
 
-	if (is_typed)
-		fputs("cluster key: ", stderr);
-	while ((count = read(fd, line + length, sizeof(line) - length)) > 0)
+	if (isatty(fd))
+		length = ha_prompt_secret("cluster key", line, sizeof(line));
+	else
 	{
-		length += (size_t) count;
-		if (is_typed)
-			break; /* A terminal gives one line at a time. */
+		while ((count = read(fd, line + length, sizeof(line) - length)) > 0)
+			length += (size_t) count;
 	}
 	error = count < 0 ? HA_KEY_FAILED : ha_key_parse(line, length, key);
 	explicit_bzero(line, sizeof(line));

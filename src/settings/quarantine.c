@@ -155,6 +155,16 @@ ha_quarantine_stops_subscribing(const char *data)
 }
 
 bool
+ha_quarantine_stops_archiving(const char *data)
+{
+	char *altered = ha_settings_read(data, AUTO_CONF);
+	bool stops = ha_quarantine_holds(altered, ARCHIVING);
+
+	free(altered);
+	return stops;
+}
+
+bool
 ha_quarantine_unload(const HaLocal *local, bool *unloaded, HaFault *fault)
 {
 	char *altered = ha_settings_read(local->data, AUTO_CONF);

@@ -58,6 +58,8 @@ extern bool ha_quarantine_begin(const HaLocal *local, bool is_copy, HaFault *fau
 [[nodiscard]] extern bool ha_quarantine_stop_subscribing(const HaLocal *local, bool has_native, HaFault *fault);
 extern bool ha_quarantine_stops_subscribing(const char *data);
 
+extern bool ha_quarantine_stops_archiving(const char *data);
+
 /* Without pg_haops nothing enforces the rule on pglogical, so this takes that library out if the rule holds. */
 extern bool ha_quarantine_unload(const HaLocal *local, bool *unloaded, HaFault *fault);
 

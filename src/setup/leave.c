@@ -66,7 +66,7 @@ end_access(HaReach *reach, const HaConfig *config, const HaMember *member, bool 
 	{
 		printf("the cluster has a new key, so %s no longer has access\n", member->name);
 		if (keeps_backups)
-			puts("the backup server fetches its new key by itself");
+			puts("a backup server that has the previous key fetches its new key by itself");
 		else
 			puts("if you use a backup server, replace its key too: see pg_haops backup-key");
 		return true;

@@ -26,8 +26,10 @@ protection_of(const HaSaved *saved, const char *data, bool had_backup_server)
 
 	if (ha_saved_fact(saved, "extensions").text[0] == '\0')
 		list = ha_path("%s" HA_PROTECTION_ANY_CHANNEL ",", list.text);
+	if (ha_quarantine_stops_archiving(data))
+		list = ha_path(HA_PROTECTION_ARCHIVING ",%s", list.text);
 	if (ha_quarantine_stops_subscribing(data))
-		list = ha_path("%s" HA_PROTECTION_SUBSCRIPTIONS ",", list.text);
+		list = ha_path(HA_PROTECTION_SUBSCRIPTIONS ",%s", list.text);
 	if (strtol(at_least.text, NULL, 10) > 0)
 		list = ha_path("%s" HA_PROTECTION_AT_LEAST "%s,", list.text, at_least.text);
 	for (const char *lines = saved->part[HA_SAVED_MEMBERS]; lines != NULL && ha_saved_next_member(&lines, &member);)

@@ -60,7 +60,7 @@ static void
 try_secrets(const char *text)
 {
 	HaSpan all = {text, (int) strlen(text)};
-	HaSpan secret = ha_secret_find_in_rules(all);
+	HaSpan secret = ha_secret_find_in_rules(all).value;
 
 	require(secret.at == NULL || secret.at + secret.length <= text + all.length);
 	(void) ha_secret_is_in_setting((HaSpan){text, (int) strcspn(text, "\n")});

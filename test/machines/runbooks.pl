@@ -128,7 +128,7 @@ for my $name (sort keys %address)
 
 	must("[ ! -d $root$compiler ] || mount -t tmpfs -o mode=755 empty $root$compiler") if $compiler;
 	must("cp -r $builder/srv/tree/build/packages $root/srv/
-		install -D -t $root/usr/local/bin test/machines/scp; cp test/machines/systemctl $root/bin
+		install -D -t $root/usr/local/bin test/machines/ssh; cp test/machines/systemctl $root/bin
 		cd $root; rm -rf etc/postgresql/* var/lib/postgresql/* etc/apt/sources.list etc/apt/sources.list.d/* run/systemd
 		rm -f var/lib/man-db/auto-update    # or each installation would index all manual pages again
 		echo 'deb [trusted=yes] file:/srv/packages ./' >etc/apt/sources.list

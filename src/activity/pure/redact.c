@@ -77,6 +77,7 @@ ha_redact_is_name_at(const char *sql, size_t offset)
 {
 	static const char *const before_columns[] = {"select", "distinct", "returning", "where", "and", "or",
 												 "on",	   "by",	   "having",	",",	 NULL};
+	static const char *const before_tables[] = {"from", "into", "join", "only", "table", "update", "using", NULL};
 	static const char *const comparisons[] = {"=", "<", ">", "is", "in", "like", "ilike", "between", NULL};
 	Word before = {sql, 0};
 	Word word = word_after(before);
@@ -88,8 +89,14 @@ ha_redact_is_name_at(const char *sql, size_t offset)
 		before = word;
 		word = word_after(word);
 	}
-	if (word.at != sql + offset || *word.at == '"')
+	if (word.at != sql + offset || string_length(word.at) > 0)
 		return false;
+	if (is_one_of(before, before_tables))
+		return true;
+	if (*word.at == '"')
+		return false;
+	while (*word_after(word).at == '.')
+		word = word_after(word_after(word));
 	return is_one_of(word_after(word), comparisons) || (depth == 0 && is_one_of(before, before_columns));
 }
 
@@ -106,9 +113,9 @@ must_be_name(const Word before[2], Word quoted)
 											   "table",		"truncate",		"type",		  "update",
 											   "vacuum",	"view",			".",		  ":",
 											   NULL};
-	char next = *word_after(quoted).at;
+	const char *next = word_after(quoted).at;
 
-	if (next == '.' || next == '(')
+	if ((next[0] == '.' && next[1] != '.') || next[0] == '(')
 		return true;
 	return is_one_of(before[0], before_names) && !ha_token_is(before[1].at, before[1].length, "distinct");
 }

@@ -32,8 +32,8 @@ extern bool ha_redact(const char *sql, HaRedaction known, char *result, size_t s
 extern HaRedaction ha_redact_known_by_query_id(const char *sql, uint64_t query_id);
 
 /*
- * PostgreSQL found no column for the word at this offset. Returns whether the word stands where an application puts
- * names, and not where a value could have lost its quotes.
+ * PostgreSQL found no column or table for the word at this offset. Returns whether the word stands where an application
+ * puts names, and not where a value could have lost its quotes.
  */
 extern bool ha_redact_is_name_at(const char *sql, size_t offset);
 

@@ -46,15 +46,19 @@ $$;
 COMMENT ON FUNCTION haops_internal.growing_table IS
 'a sentence about the table that has grown most; the history is read only if that is wanted';
 
--- WAL is a cause only beyond max_wal_size, which PostgreSQL may use in any case.
+-- A slot or the archive is a cause only beyond max_wal_size, which PostgreSQL may use in any case. Without such a
+-- cause, WAL is named if it takes a quarter of the disk.
 CREATE FUNCTION haops_internal.disk_cause(filesystem bigint, is_wanted boolean, OUT growth text, OUT growth_zh text)
 LANGUAGE sql STABLE PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT concat_ws(' ', wal.cause, CASE WHEN has_tables THEN t.growth END),
-		concat(wal.cause_zh, CASE WHEN has_tables THEN t.growth_zh END)
-	FROM (SELECT bool_or(place = 'wal'), bool_or(place <> 'wal') FROM haops.disk_space d WHERE d.filesystem = $1)
-		AS d (has_wal, has_tables)
+	SELECT concat_ws(' ', coalesce(wal.cause, 'WAL takes ' || all_wal.size || '.'),
+			CASE WHEN has_tables THEN t.growth END),
+		concat(coalesce(wal.cause_zh, 'WAL 占用了 ' || all_wal.size || '。'), CASE WHEN has_tables THEN t.growth_zh END)
+	FROM (SELECT bool_or(place = 'wal'), bool_or(place <> 'wal'), max(total_bytes)
+		FROM haops.disk_space d WHERE d.filesystem = $1) AS d (has_wal, has_tables, total_bytes)
+	LEFT JOIN LATERAL (SELECT pg_size_pretty(sum(size)) FROM pg_ls_waldir() WHERE has_wal AND is_wanted IS NOT false
+		HAVING sum(size) > total_bytes / 4) AS all_wal (size) ON true
 	CROSS JOIN haops_internal.growing_table(is_wanted AND has_tables) t
 	LEFT JOIN LATERAL (
 		SELECT format(words, pg_size_pretty(bytes), name), format(words_zh, pg_size_pretty(bytes), name) FROM (

@@ -100,7 +100,7 @@ static bool
 find_key(HaBackupServer *server, HaFault *fault)
 {
 	const char *given = server->order->key_file;
-	char here[PATH_MAX] = "";
+	char here[PATH_MAX];
 	char *text = ha_files_read(given, HA_LOGIN_BACKUP_KEY_SIZE, NULL);
 	size_t bom = text != NULL ? ha_bom_length(text, strlen(text)) : 0;
 	bool utf16 = text != NULL && ha_bom_is_utf16(text, strlen(text));
@@ -124,7 +124,11 @@ find_key(HaBackupServer *server, HaFault *fault)
 	(void) ha_private_revoke_group(given);
 	if (stat(given, &about) != 0 || (about.st_mode & 077) != 0)
 		return ha_fault(fault, KEY_HINT, "the key file \"%s\" has group or world access", given);
-	server->key_file = ha_path("%s/%s", given[0] == '/' || getcwd(here, sizeof(here)) == NULL ? "" : here, given);
+	if (given[0] == '/')
+		server->key_file = ha_path("%s", given);
+	else
+		server->key_file = ha_path("%s/%s", getcwd(here, sizeof(here)) != NULL ? here : ".", given);
+	server->given_key_file = server->key_file;
 	return true;
 }
 
@@ -271,8 +275,9 @@ open_server(HaBackupServer *server, const HaBackupOrder *order, bool may_be_new,
 	if (is_new &&
 		!(ha_repository_has_stanza(repository) ? finds_stanza(repository, fault) : is_not_lost(server, join, fault)))
 		return false;
-	return server->board->member[0].port != 0 || join.port != 0 ||
-		ha_fault(fault, "specify the address of a member with --through", "no member of the cluster is known");
+	if (server->board->member[0].port == 0 && join.port == 0)
+		return ha_fault(fault, "specify the address of a member with --through", "no member of the cluster is known");
+	return ha_backup_place_key(server, fault);
 }
 
 bool

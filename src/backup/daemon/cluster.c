@@ -122,7 +122,7 @@ ha_backup_note_cluster(const HaBackupServer *server)
 {
 	json_t *old = ha_repository_note(&server->repository, "cluster");
 	json_t *note = json_pack("{ss ss so* so*}", "members", addresses, "database", server->board->database, "formats",
-							 json_string(formats), "key", json_string(server->key_file.text));
+							 json_string(formats), "key", json_string(server->given_key_file.text));
 
 	if (note != NULL && !json_equal(old, note))
 		ha_repository_write_note(&server->repository, "cluster", note, HA_FAULT_IGNORED);

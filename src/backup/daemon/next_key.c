@@ -2,10 +2,13 @@
  * next_key.c: of parts.h, fetches the backup server's next key after a member was removed (pgtools/backup_key.h).
  *
  * The cluster's certificate authority changes with its key, so the question goes to a server that is not verified, and
- * carries no secret. The key file is replaced only after a member has let the new key in.
+ * carries no secret. The key file is replaced only after a member has let the new key in. Where that file cannot be
+ * replaced, the server works with a copy in its repository.
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <libpq-fe.h>
 
@@ -15,13 +18,11 @@
 #include "pgtools/backup_key.h"
 #include "common/process.h"
 
-#define NOTE "identity"
-
 /* The private key is made at its first use. */
 [[nodiscard]] static bool
 read_private_key(const HaRepository *repository, HaKey *key)
 {
-	json_t *note = ha_repository_note(repository, NOTE);
+	json_t *note = ha_repository_note(repository, HA_REPOSITORY_IDENTITY);
 	const char *digits = ha_json_text(note, "private_key");
 	bool ok = ha_key_parse(digits, strlen(digits), key) == HA_KEY_OK;
 	char hex[HA_BACKUP_KEY_HEX_SIZE];
@@ -31,7 +32,7 @@ read_private_key(const HaRepository *repository, HaKey *key)
 		return ok;
 	ha_key_print(key, hex);
 	note = json_pack("{ss}", "private_key", hex);
-	ok = ha_repository_write_note(repository, NOTE, note, HA_FAULT_IGNORED);
+	ok = ha_repository_write_note(repository, HA_REPOSITORY_IDENTITY, note, HA_FAULT_IGNORED);
 	json_decref(note);
 	return ok;
 }
@@ -104,9 +105,52 @@ fetch_from(const HaBackupServer *server, HaBackupMember member)
 		ha_backup_complain(server, &said, &fault);
 }
 
+/* A file that the user has written later counts more than the copy. */
+[[nodiscard]] static bool
+update_copy(const HaBackupServer *server, HaFault *fault)
+{
+	struct stat given;
+	struct stat copy;
+	char *text;
+	bool ok;
+
+	if (stat(server->given_key_file.text, &given) != 0 ||
+		(stat(server->key_file.text, &copy) == 0 && copy.st_mtime > given.st_mtime))
+		return true;
+	text = ha_files_read(server->given_key_file.text, HA_LOGIN_BACKUP_KEY_SIZE, NULL);
+	if (text == NULL)
+		return ha_file_fault(fault, HA_FILE_READ, server->given_key_file.text);
+	ok = ha_files_write(server->key_file.text, text, strlen(text), 0600, fault);
+	free(text);
+	return ok;
+}
+
+static bool
+uses_copy(const HaBackupServer *server)
+{
+	return strcmp(server->key_file.text, server->given_key_file.text) != 0;
+}
+
+bool
+ha_backup_place_key(HaBackupServer *server, HaFault *fault)
+{
+	HaPath directory = server->given_key_file;
+
+	strrchr(directory.text, '/')[1] = '\0';
+	if (access(directory.text, W_OK) == 0)
+		return true;
+	server->key_file = ha_path("%s/" HA_REPOSITORY_KEY_COPY, server->repository.root);
+	return update_copy(server, fault);
+}
+
 void
 ha_backup_fetch_next_key(const HaBackupServer *server)
 {
+	static HaFault said;
+	HaFault fault;
+
+	if (uses_copy(server) && !update_copy(server, &fault))
+		ha_backup_complain(server, &said, &fault);
 	for (int i = 0; i < HA_MEMBERS_MAX && !ha_process_interrupted(); i++)
 	{
 		if (server->board->member[i].port != 0)

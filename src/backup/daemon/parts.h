@@ -69,7 +69,8 @@ typedef struct HaBackupServer
 {
 	const HaBackupOrder *order;
 	HaRepository repository;
-	HaPath key_file;
+	HaPath given_key_file;
+	HaPath key_file; /* This is the given file, or its copy (next_key.c). */
 	HaBackupBoard *board;
 } HaBackupServer;
 
@@ -243,6 +244,7 @@ extern void ha_backup_report(const HaBackupServer *server);
 /* next_key.c: the reporter sends the public key, and looks for the next key file while it reaches no leader. */
 extern json_t *ha_backup_public_key(const HaBackupServer *server);
 extern void ha_backup_fetch_next_key(const HaBackupServer *server);
+[[nodiscard]] extern bool ha_backup_place_key(HaBackupServer *server, HaFault *fault);
 extern void ha_backup_list(const HaBackupServer *server);
 
 /* Of the reporter, with a stanza: notes how far the leader has archived. */

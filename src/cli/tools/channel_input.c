@@ -8,7 +8,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "cli/prompt.h"
+#include "common/prompt.h"
 #include "common/file_fault.h"
 #include "common/path.h"
 #include "common/pure/bom.h"

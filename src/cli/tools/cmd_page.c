@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "cli/commands.h"
-#include "cli/prompt.h"
+#include "common/prompt.h"
 #include "common/pure/bom.h"
 #include "common/secret.h"
 #include "common/signals.h"

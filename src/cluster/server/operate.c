@@ -178,7 +178,7 @@ ha_api_switchover(PG_FUNCTION_ARGS)
 		request.member.id = member_id(status, text_to_cstring(PG_GETARG_TEXT_PP(0)));
 	if (!RecoveryInProgress() && !ha_guc_lose_unlogged && ha_pgdata_count_unlogged(DataDir, true) > 0)
 		ereport(ERROR, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("a change of leader would empty unlogged tables that contain rows"),
+				errmsg("a change of leader would empty unlogged tables that may contain rows"),
 				errhint("\"pg_haops switchover --dry-run\" names them. Set them to LOGGED, or set "
 						"pg_haops.lose_unlogged = on."));
 	PG_RETURN_TEXT_P(ask(status, &request));

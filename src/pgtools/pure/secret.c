@@ -5,10 +5,11 @@
 
 #include <string.h>
 
-#define TOKEN_LENGTH_MIN 20 /* So many letters and digits in a row are taken for a generated key. */
 #define HARMLESS_DIGITS_MAX 3
+#define PLAIN_WORD_MAX 24 /* More letters or digits in a row are taken for a generated key. */
+#define MIXED_WORD_MAX 8  /* This is the limit for a word such as "node1" or "250ms". */
 
-static const char *const telling_words[] = {"pass", "pwd", "secret", "token", "key", "credential", "salt", NULL};
+static const char *const telling_words[] = {"pass", "pw", "secret", "token", "key", "cred", "salt", NULL};
 
 static bool
 is_any_of(HaSpan word, const char *const list[])
@@ -78,20 +79,79 @@ is_small_number(HaSpan word)
 }
 
 static bool
-has_token(HaSpan value)
+is_digit(char c)
 {
-	int letters = 0;
-	int digits = 0;
+	return c >= '0' && c <= '9';
+}
 
-	for (int i = 0; i < value.length; i++)
+static bool
+is_letter(char c)
+{
+	return (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
+}
+
+/* The "T" of a timestamp separates two numbers. */
+static bool
+is_plain_word(HaSpan word)
+{
+	int ascii = 0;
+	int changes = 0;
+
+	for (int i = 0; i < word.length; i++)
 	{
-		if (value.at[i] >= '0' && value.at[i] <= '9')
-			digits++;
-		else if ((value.at[i] | 0x20) >= 'a' && (value.at[i] | 0x20) <= 'z')
-			letters++;
-		else
-			letters = digits = 0;
-		if (letters > 0 && digits > 0 && letters + digits >= TOKEN_LENGTH_MIN)
+		if ((unsigned char) word.at[i] > 0x7F)
+			continue;
+		if (!is_digit(word.at[i]) && !is_letter(word.at[i]))
+			return false;
+		ascii++;
+		if (i > 0 && is_digit(word.at[i]) != is_digit(word.at[i - 1]) && word.at[i] != 'T' && word.at[i - 1] != 'T')
+			changes++;
+	}
+	return (changes == 0 && ascii <= PLAIN_WORD_MAX) || (changes == 1 && ascii <= MIXED_WORD_MAX);
+}
+
+/* Words, numbers, paths and lists of them are plain. A token, a login or a structured text is not. */
+static bool
+is_plain_value(HaSpan value)
+{
+	while (value.length > 0)
+	{
+		if (!is_plain_word(take_part(&value, " _-+./,:*")))
+			return false;
+	}
+	return true;
+}
+
+static bool
+ends_with_any(HaSpan word, const char *const list[])
+{
+	while (word.length > 0 && is_digit(word.at[word.length - 1]))
+		word.length--;
+	for (; *list != NULL; list++)
+	{
+		int length = (int) strlen(*list);
+
+		if (word.length >= length && ha_conf_is((HaSpan){word.at + word.length - length, length}, *list))
+			return true;
+	}
+	return false;
+}
+
+/* The last word decides between a secret and something about one, as in "token" and "token_ttl". */
+static bool
+names_secret(HaSpan name)
+{
+	static const char *const secrets[] = {"auth", "credential", "credentials", "hmac",	   "key",	 "keys",
+										  "pass", "passphrase", "passwd",	   "password", "pepper", "pin",
+										  "pw",	  "pwd",		"salt",		   "secret",   "token",	 NULL};
+	static const char *const properties[] = {"days",   "dir",  "directory", "file",	   "length", "path",
+											 "script", "size", "seconds",	"timeout", "ttl",	 NULL};
+
+	if (is_any_of(last_part(name, '_'), properties))
+		return false;
+	while (name.length > 0)
+	{
+		if (ends_with_any(take_part(&name, "_"), secrets))
 			return true;
 	}
 	return false;
@@ -133,8 +193,7 @@ is_plain_call(HaSpan call)
 										   "zcat",
 										   "zstd",
 										   NULL};
-	static const char *const keywords[] = {"!", "if", "then", "else", "fi", NULL};
-	bool is_first = true;
+	static const char *const keywords[] = {"!", "if", "then", "else", "fi", "envdir", NULL};
 	bool is_known = false;
 
 	while (call.length > 0)
@@ -144,9 +203,7 @@ is_plain_call(HaSpan call)
 
 		if (is_small_number(word) || is_any_of(word, keywords))
 			continue;
-		if (is_first)
-			is_known = is_any_of(last_part(word, '/'), programs);
-		is_first = false;
+		is_known |= is_any_of(last_part(word, '/'), programs);
 		if (!is_path && (!is_known || has_any(word, telling_words)))
 			return false;
 	}
@@ -168,7 +225,6 @@ bool
 ha_secret_is_in_setting(HaSpan line)
 {
 	static const char *const switches[] = {"on", "off", "true", "false", "yes", "no", NULL};
-	static const char *const places[] = {"file", "path", "dir", "directory", NULL};
 	HaSpan name = ha_conf_name(line);
 	HaSpan value;
 
@@ -181,27 +237,58 @@ ha_secret_is_in_setting(HaSpan line)
 		return true;
 	if (ha_conf_is(last_part(name, '_'), "command") || has(name, "pg_haops.on_"))
 		return !is_plain_command(value);
-	if (!has(name, ".") || has(name, "pg_haops.") || is_any_of(last_part(name, '_'), places))
+	if (!has(name, ".") || has(name, "pg_haops."))
 		return false;
-	return has_any(last_part(name, '.'), telling_words) || has_token(value);
+	return names_secret(last_part(name, '.')) || !is_plain_value(value);
 }
 
-HaSpan
+/* Takes the next word of a rule, as pg_hba.conf defines it: quotes keep spaces, and a list continues after a comma. */
+static HaSpan
+take_rule_word(HaSpan *rules)
+{
+	HaSpan word = {rules->at, 0};
+	bool is_quoted = false;
+	bool follows_comma = false;
+
+	for (; word.length < rules->length && word.at[word.length] != '\n'; word.length++)
+	{
+		char c = word.at[word.length];
+		bool is_space = strchr(" \t\r", c) != NULL;
+
+		if (is_space && !is_quoted && !follows_comma)
+			break;
+		is_quoted ^= c == '"';
+		follows_comma = c == ',' || (follows_comma && is_space);
+	}
+	if (word.length == 0)
+		word.length = 1;
+	*rules = (HaSpan){rules->at + word.length, rules->length - word.length};
+	return word;
+}
+
+HaRuleSecret
 ha_secret_find_in_rules(HaSpan rules)
 {
-	HaSpan ldap = after(rules, "ldapbindpasswd=");
-	HaSpan radius = after(rules, "radiussecrets=");
-	HaSpan rest = ldap;
-	bool is_quoted = false;
-	int length = 0;
+	static const char *const methods[] = {"ldap", "radius", "\"ldap\"", "\"radius\"", NULL};
+	HaRuleSecret found = {0};
+	bool is_comment = false;
+	bool continues = false;
 
-	if (radius.length > ldap.length)
-		rest = radius;
-	for (; length < rest.length && rest.at[length] != '\n'; length++)
+	while (rules.length > 0 && found.value.at == NULL)
 	{
-		is_quoted ^= rest.at[length] == '"';
-		if (!is_quoted && strchr(" \t\r", rest.at[length]) != NULL)
-			break;
+		HaSpan word = take_rule_word(&rules);
+
+		if (word.at[0] == '\n' && !continues)
+			is_comment = false;
+		is_comment |= word.at[0] == '#';
+		if (is_comment || (word.at[0] == '\n' && !continues))
+			found.method = NULL;
+		else if (is_any_of(word, methods))
+			found.method = word.at;
+		continues = word.at[word.length - 1] == '\\' || (continues && word.at[0] == '\r');
+		found.value = after(word, "ldapbindpasswd=");
+		if (found.value.at == NULL)
+			found.value = after(word, "radiussecrets=");
 	}
-	return (HaSpan){rest.at, length};
+	return found;
 }

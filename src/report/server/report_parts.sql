@@ -166,9 +166,8 @@ AS $sections$ VALUES
 	GROUP BY 2, 3 ORDER BY min(s.place) $q$),
 (100, 'section.plans', false, $q$
 	SELECT s.statement,
-		coalesce(no_plan, to_jsonb(left(replace(replace( -- a name may have an apostrophe
-			regexp_replace(e.plan, '("[^"]*")|''(?:[^'']|'''')*''', chr(92) || '1' || chr(1), 'g'),
-			'"' || chr(1), '"'), chr(1), '''...'''), 4000))) AS plan, s.queryid::text, no_plan
+		coalesce(no_plan, to_jsonb(left(haops_internal.plan_without_values(e.plan), 4000))) AS plan,
+		s.queryid::text, no_plan
 	FROM haops_internal.report_planned($7) s
 	LEFT JOIN LATERAL (SELECT x.plan, coalesce( -- another role may have another plan, and another text
 				CASE WHEN x.query IS NOT NULL THEN haops_internal.report_no_plan(x.query) END,

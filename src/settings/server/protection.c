@@ -82,8 +82,18 @@ has_rules_password(void)
 {
 	const char *rules = ha_shown_hba();
 
-	return ha_secret_find_in_rules((HaSpan){rules, (int) strlen(rules)}).at != NULL &&
-		strstr(rules, HA_SECRET_NOT_KEPT) == NULL;
+	return ha_secret_find_in_rules((HaSpan){rules, (int) strlen(rules)}).value.at != NULL;
+}
+
+/* The mark stands in the comment of a rule that rejects for want of its password. */
+static bool
+lacks_rules_password(void)
+{
+	char *file = ha_files_read(HbaFileName, HA_SAVED_SIZE, NULL);
+	bool lacks = file == NULL || strstr(file, "=" HA_SECRET_NOT_KEPT) != NULL;
+
+	free(file);
+	return lacks;
 }
 
 const char *
@@ -99,7 +109,7 @@ ha_protection_present(const HaStatus *status)
 		appendStringInfo(list, HA_PROTECTION_AT_LEAST "%u,", status->config.k_min);
 	add_channels(list);
 	add_settings(list, ha_shown_read_files(), false);
-	if (has_rules_password())
+	if (has_rules_password() && !lacks_rules_password())
 		appendStringInfoString(list, HA_PROTECTION_RULES_PASSWORD ",");
 	return list->data;
 }
@@ -116,7 +126,9 @@ list_restored(const HaStatus *status)
 	if (max_logical_replication_workers > 0 &&
 		(pglogical == NULL || strcmp(pglogical, HA_QUARANTINE_PGLOGICAL_OFF) != 0))
 		appendStringInfoString(list, HA_PROTECTION_SUBSCRIPTIONS ",");
-	if (strstr(ha_shown_hba(), HA_SECRET_NOT_KEPT) == NULL)
+	if (XLogArchivingActive())
+		appendStringInfoString(list, HA_PROTECTION_ARCHIVING ",");
+	if (!lacks_rules_password())
 		appendStringInfoString(list, HA_PROTECTION_RULES_PASSWORD ",");
 	return list->data;
 }
@@ -129,6 +141,7 @@ strike_off(char *file, const HaStatus *status)
 	StringInfo lines = makeStringInfo();
 	StringInfo named = makeStringInfo();
 	bool changed = false;
+	int unnamed = 0;
 
 	for (char *item; (item = strsep(&file, ",\r\n")) != NULL;)
 	{
@@ -145,7 +158,11 @@ strike_off(char *file, const HaStatus *status)
 		appendStringInfo(lines, "%s\n", item);
 		if (named->len + strlen(item) < EVENT_BYTES_MAX)
 			appendStringInfo(named, "%s%s", named->len > 0 ? ", " : "", item);
+		else
+			unnamed++;
 	}
+	if (unnamed > 0)
+		appendStringInfo(named, ", " HA_PROTECTION_MORE "%d", unnamed);
 	if (lines->len == 0)
 		ha_files_discard(HA_SAVED_MISSING_FILE);
 	else if (changed)

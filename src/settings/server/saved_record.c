@@ -40,13 +40,23 @@ add_settings(StringInfo text, const char *settings)
 	}
 }
 
+/* A rule with a known password would let strangers in, and without the rule a later one would apply. So it rejects. */
 static void
 add_without_passwords(StringInfo text, const char *rules)
 {
-	for (HaSpan secret; (secret = ha_secret_find_in_rules((HaSpan){rules, (int) strlen(rules)})).at != NULL;)
+	for (;;)
 	{
-		appendStringInfo(text, "%.*s" HA_SECRET_NOT_KEPT, (int) (secret.at - rules), rules);
-		rules = secret.at + secret.length;
+		HaRuleSecret secret = ha_secret_find_in_rules((HaSpan){rules, (int) strlen(rules)});
+
+		if (secret.value.at == NULL)
+			break;
+		if (secret.method != NULL)
+		{
+			appendStringInfo(text, "%.*sreject # ", (int) (secret.method - rules), rules);
+			rules = secret.method;
+		}
+		appendStringInfo(text, "%.*s" HA_SECRET_NOT_KEPT, (int) (secret.value.at - rules), rules);
+		rules = secret.value.at + secret.value.length;
 	}
 	appendStringInfoString(text, rules);
 }

@@ -25,7 +25,7 @@ read_keys(HaKeyring *ring)
 static bool
 has_secret(HaSpan line)
 {
-	return ha_secret_is_in_setting(line) || ha_secret_find_in_rules(line).at != NULL;
+	return ha_secret_is_in_setting(line) || ha_secret_find_in_rules(line).value.at != NULL;
 }
 
 /* Returns the line, or its name with a mark if its value is a secret that is no longer in force. */

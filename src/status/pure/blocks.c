@@ -142,10 +142,11 @@ static const Block table[] = {
 	{HA_BLOCK_LACKS_SLOT,
 	 "lacks_slot",
 	 {"it has no copy of one of the leader's replication slots", "缺少主库上的某个复制槽"},
-	 {"find the slot with pg_haops events or pg_haops doctor, then let its consumer catch up or drop it; the copy "
-	  "needs a free slot in max_replication_slots, and the same max_slot_wal_keep_size as the leader",
-	  "pg_haops events 或 doctor 会给出槽名：让其消费者追上，或删除该槽；槽的副本需要 max_replication_slots "
-	  "有空位，且 max_slot_wal_keep_size 与主库相同"}},
+	 {"find the slot in haops_brief.replication_slots, then let its consumer catch up or drop it; the copy needs a "
+	  "free slot in max_replication_slots, and room for its WAL within this member's max_slot_wal_keep_size, which by "
+	  "default follows its disk",
+	  "在 haops_brief.replication_slots 中找到该槽：让其消费者追上，或删除该槽；槽的副本需要 max_replication_slots "
+	  "有空位，且其 WAL 不超过本成员的 max_slot_wal_keep_size（默认随磁盘空间调整）"}},
 	{HA_BLOCK_HELD_UP,
 	 "held_up",
 	 {"a query blocks its WAL replay, so it receives no WAL", "查询阻塞了回放，因此收不到 WAL"},

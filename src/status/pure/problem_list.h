@@ -198,22 +198,30 @@
 	  "文件 %1 中的设置不在备份中，恢复之后一直缺失", \
 	  "create the file again on each data node, include it in postgresql.conf, and reload\n" HA_PROBLEM_DISMISS, \
 	  "在每个数据节点上重建该文件，在 postgresql.conf 中包含它，然后重载配置\n" HA_PROBLEM_DISMISS_ZH) \
-	X(MISSING_SETTING, "missing_since_recovery", WARNING, \
-	  "%1 may hold a secret, so it is in no backup, and is missing since the recovery", \
-	  "%1 可能含有机密，因此不在备份中，恢复之后一直缺失", \
-	  "set it again with pg_haops config set\n" HA_PROBLEM_DISMISS, \
+	X(MISSING_SETTING, "missing_since_recovery", WARNING, "%1 may hold a secret, so the recovery has not set it", \
+	  "%1 可能含有机密，因此恢复时没有设置", "set it again with pg_haops config set\n" HA_PROBLEM_DISMISS, \
 	  "用 pg_haops config set 重新设置\n" HA_PROBLEM_DISMISS_ZH) \
 	X(MISSING_RULES_PASSWORD, "missing_since_recovery", WARNING, \
-	  "the LDAP and RADIUS passwords of pg_hba.conf are in no backup, so those logins fail since the recovery", \
-	  "pg_hba.conf 中的 LDAP 和 RADIUS 密码不在备份中，恢复之后这些登录会失败", \
-	  "enter them again with pg_haops config hba edit\n" HA_PROBLEM_DISMISS, \
-	  "用 pg_haops config hba edit 重新填写\n" HA_PROBLEM_DISMISS_ZH) \
+	  "the LDAP and RADIUS rules of pg_hba.conf lack their passwords since the recovery, and reject all logins", \
+	  "pg_hba.conf 中的 LDAP 和 RADIUS 规则缺少密码，恢复之后一直拒绝登录", \
+	  "run pg_haops config hba edit, remove \"reject #\" there, and enter the passwords\n" HA_PROBLEM_DISMISS, \
+	  "运行 pg_haops config hba edit，删除这些规则中的 \"reject #\"，并填写密码\n" HA_PROBLEM_DISMISS_ZH) \
 	X(MISSING_SUBSCRIPTIONS, "missing_since_recovery", WARNING, \
 	  "subscriptions are off since the recovery, because their publishers do not send the lost changes again", \
 	  "恢复之后订阅一直关闭，因为发布端不会重发已丢失的变更", \
-	  "create them again with empty tables; then remove their line from postgresql.auto.conf on each node, and " \
-	  "restart\n" HA_PROBLEM_DISMISS, \
-	  "清空相应的表并重建订阅，然后在每个节点的 postgresql.auto.conf 中删除对应的行并重启\n" HA_PROBLEM_DISMISS_ZH) \
+	  "create them again with empty tables; then run ALTER SYSTEM RESET max_logical_replication_workers (or " \
+	  "pglogical.extra_connection_options) on each node, and restart\n" HA_PROBLEM_DISMISS, \
+	  "清空相应的表并重建订阅，然后在每个节点上执行 ALTER SYSTEM RESET max_logical_replication_workers（或 " \
+	  "pglogical.extra_connection_options）并重启\n" HA_PROBLEM_DISMISS_ZH) \
+	X(MISSING_ARCHIVING, "missing_since_recovery", WARNING, \
+	  "the lost cluster archived its WAL, and the recovered one does not", "原集群归档 WAL，恢复后的集群尚未归档", \
+	  "let archive_command write to an archive without the new timeline; then run ALTER SYSTEM RESET archive_mode " \
+	  "on each node, and restart\n" HA_PROBLEM_DISMISS, \
+	  "让 archive_command 写入不含新时间线的归档，然后在每个节点上执行 ALTER SYSTEM RESET archive_mode " \
+	  "并重启\n" HA_PROBLEM_DISMISS_ZH) \
+	X(MISSING_MORE, "missing_since_recovery", WARNING, "more is missing since the recovery: %1 further items", \
+	  "恢复之后还缺少另外 %1 项", "read pg_haops.missing in the data directory", \
+	  "请查看数据目录中的 pg_haops.missing") \
 	X(CUT_OFF, "cut_off", CRITICAL, "%1 cannot reach the leader %2, which other voters still hear", \
 	  "%1 无法连接主库 %2，但其他投票成员仍能收到它的心跳", \
 	  "check the network and the firewall between %1 and %2; pg_haops status on another member shows the cluster", \

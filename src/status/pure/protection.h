@@ -15,5 +15,7 @@
 #define HA_PROTECTION_SETTING "setting " /* Its value may be a secret (pgtools/pure/secret.h). */
 #define HA_PROTECTION_RULES_PASSWORD "password in pg_hba.conf"
 #define HA_PROTECTION_SUBSCRIPTIONS "subscriptions"
+#define HA_PROTECTION_ARCHIVING "archiving"
+#define HA_PROTECTION_MORE "+" /* An event ends with the number of the items that it has no room for. */
 
 #endif

@@ -21,6 +21,12 @@ DROP VIEW IF EXISTS haops_internal.legacy_rule_name;
 DROP FUNCTION IF EXISTS haops_internal.without_strings,
 	haops_internal.report_statements(timestamptz, timestamptz, boolean, text);
 
+-- haops.sequences calls two more functions, and whom the DBA has let read it must not lose that.
+INSERT INTO haops_update.privilege (kind, schema, name, identity, grantor, privilege_type, grantee, granted)
+SELECT p.kind, p.schema, added.name, '', p.grantor, p.privilege_type, p.grantee, true
+FROM haops_update.privilege p, unnest('{integer_key_of, key_follows_sequence}'::name[]) AS added (name)
+WHERE p.name = 'sequence_value' AND p.granted AND to_regproc('haops_internal.' || added.name) IS NULL;
+
 -- These are removed.
 CALL haops_update.set_aside('haops.alert_delivery', 'haops.index_usage_member', 'haops.inspect_checks', 'haops.roles');
 

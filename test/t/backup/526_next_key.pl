@@ -36,8 +36,13 @@ subtest 'members leave' => sub {
 
 	$backup->stop;
 	like(program(qw(leave --member), $_), qr/^0/, "$_ leaves while the backup server is down") for qw(n3 n2);
+	mkdir "$dir/fixed" or die $!;
+	rename $backup->{key}, "$dir/fixed/key" or die $!;
+	chmod 0500, "$dir/fixed";
+	$backup->{key} = "$dir/fixed/key";
 	$backup->start;
-	backups_continue('it follows both changes when it is back');
+	backups_continue('it follows both changes when it is back, although it cannot replace its key file');
+	chmod 0700, "$dir/fixed";
 
 	HaBackup::write_file("$dir/old.key", $first_key);
 	chmod 0600, "$dir/old.key";
@@ -46,7 +51,7 @@ subtest 'members leave' => sub {
 };
 
 subtest 'a recovery' => sub {
-	my $lacks = qr/app\.token may hold a secret.*app\.api_key may hold.*subscriptions are off/s;
+	my $lacks = qr/subscriptions are off.*app\.token may hold a secret.*app\.api_key may hold/s;
 
 	program(qw(config set app.token=hushed));
 	$backup->sql($_) for "CREATE SUBSCRIPTION s CONNECTION 'host=$dir/none' PUBLICATION p WITH (connect = false)",

@@ -140,6 +140,10 @@ like(report(qw(--format markdown)), qr/databases postgres, app$/m, 'another data
 like(sql("SELECT haops.report('markdown')"),
 	qr/Not checked.*other.?_databases \| tables, indexes and sequences in app were not checked/s,
 	'or else not called well');
+$cluster->until_true(sub {
+		$cluster->run_ok('psql', '-h', $cluster->dir, '-p', $cluster->node('n2')->{port}, '-c', 'TABLE pg_am', 'app');
+		sql("SELECT count(*) > 0 FROM haops.statement_activity() WHERE database = 'app'") eq 't';
+	}, 'the history has a statement of that database', 150);
 $json = decode_json(report(qw(--format json --database app)));
 is(join(', ', sort grep { /^(?!Settings)[A-Z]/ } map { $_->{name} // "" } @{ $json->{not_checked} }), '',
 	'on its own it has the alerts, backups and statements');

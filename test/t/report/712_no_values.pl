@@ -26,16 +26,19 @@ $app->do('CREATE TABLE customer (id int PRIMARY KEY, phone text, card bigint); I
 $app->do(q{CREATE FUNCTION find(text) RETURNS void LANGUAGE plpgsql AS 'BEGIN EXECUTE $1; END'});
 
 subtest 'statements and errors' => sub {
-	$app->do($_) for '/* user=hushed */ SELECT count(*) FROM customer', 'SELECT 7707707 AS n INTO copy',
+	$app->do($_) for 'CREATE VIEW others AS SELECT id FROM customer WHERE card <> 7707707', 'TABLE others',
+	  'SELECT id FROM others', '/* user=hushed */ SELECT count(*) FROM customer', 'SELECT 7707707 AS n INTO copy',
 	  "SET app.token = hushed", "COMMENT ON TABLE customer IS 'hushed'";
 	$app->error($_) for 'SELECT id FROM customer WHERE phone = "hushed"', 'SELECT "hushed" FROM customer',
 	  'INSERT INTO customer VALUES (2, "hushed", "7707707")',
 	  'UPDATE customer SET phone = hushed WHERE phone = hushed2',
 	  'INSERT INTO gone VALUES ("hushed")', q{SELECT find('SELECT 1 WHERE 1 = hushed')}, 'SELECT nmae FROM customer',
-	  'SELECT c."nmae" FROM customer c';
+	  'SELECT c."nmae" FROM customer c', 'SELECT 1 FROM customer WHERE phone LIKE "hushed" LIMIT 0, 10',
+	  'SELECT 1 FROM customer WHERE phone = hushed.smith', 'SELECT 1 FROM customer WHERE phone = hushed Mr Smith',
+	  "SELECT 'hushed'::regclass";
 	$blocker->do('BEGIN; UPDATE "customer" SET "card" = 7707707 /* hushed */ WHERE "id" = 1');
 	$waiter->begin('UPDATE customer SET card = 7707707');
-	$story->until_sql("SELECT sum(errors) = 8 FROM haops.error_history() WHERE database = 'shop'", 'the errors come');
+	$story->until_sql("SELECT sum(errors) = 12 FROM haops.error_history() WHERE database = 'shop'", 'the errors come');
 	$story->until_sql("SELECT count(*) > 0 FROM haops.lock_history(now() - interval '1 h', now())", 'and the wait');
 	$story->until_sql("SELECT count(*) > 0 FROM haops.statement_activity(now() - interval '1 h', now())
 		WHERE query ~ '^SELECT count.*FROM customer'", 'and the statement, without its comment');
@@ -91,6 +94,7 @@ subtest settings => sub {
 	like(HaBackup::read_file("$data/pg_hba.conf"), qr/hushed too/, 'and so is the password of a rule');
 	like(program(qw(config set), 'app.secret=hushed for all'), qr/nothing to change/, 'the same value changes nothing');
 	$cluster->until_true(sub { HaBackup::read_file("$data/pg_haops.saved") =~ /ldapbindpasswd=/ }, 'it is saved');
+	like(HaBackup::read_file("$data/pg_haops.saved"), qr{/16 reject \# ldap }, 'that rule rejects');
 	is(files_with_mark("$data/pg_haops.saved", "$data/pg_haops.conf", "$data/pg_wal/$segment"), '',
 		'the saved configuration, the shared settings and the WAL have no secret');
 

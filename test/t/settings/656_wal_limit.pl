@@ -44,6 +44,11 @@ like(sql("SELECT growth FROM haops.disk_space, haops_internal.disk_cause(filesys
 	qr/^Slot old_replica retains 1\d\d MB of WAL\.$/, 'the card of that disk names the slot, and no table');
 sql('INSERT INTO t DEFAULT VALUES; SELECT pg_switch_wal(); CHECKPOINT') for 1 .. 30;
 is(sql('SELECT wal_status FROM pg_replication_slots'), 'lost', 'the slot is given up, and the server goes on');
+sql('INSERT INTO t DEFAULT VALUES; SELECT pg_switch_wal()') for 1 .. 2;
+resize('200M');
+like(sql("SET ROLE haops_alerts; SELECT growth FROM haops.disk_space, haops_internal.disk_cause(filesystem, true)
+	WHERE place = 'wal'"), qr/^WAL takes \d+ MB\.$/, 'without a slot, the card still names the WAL');
+resize('450M');
 
 program(qw(config set max_slot_wal_keep_size=16GB));
 limit_is('= 16384', 'a value of the user stays');

@@ -25,6 +25,17 @@ secrets_are_found(void **)
 	static const char *const lines[] = {
 		"app.api_key = 'x-y'",
 		"app.billing = 'sk_4eC39HqLyjWDarjtT1zdp7dc'",
+		"app.smtp_pw = 'letters'",
+		"app.secretKey = 'letters'",
+		"app.key1 = 'letters'",
+		"app.pin_password = '1234'",
+		"app.sk = 'ab29cd'",
+		"app.conn = 'host=db password = pw'",
+		"app.odbc = 'Uid=u;Pwd=pw'",
+		"app.robot = 'https://robot/send?access_token=abc'",
+		"app.hook = 'https://robot/hook/a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'",
+		"app.options = '{\"password\":\"pw\"}'",
+		"app.oracle = 'scott/tiger@db/orcl'",
 		"etl.source = 'postgres://u:pw@host/db'",
 		"pglogical.extra_connection_options = 'password=pw'",
 		"archive_command = 'sshpass -p pw scp %p far:'",
@@ -50,6 +61,15 @@ ordinary_settings_are_kept(void **)
 		"password_encryption = 'scram-sha-256'",
 		"ssl_key_file = 'server.key'",
 		"credcheck.password_min_length = '12'",
+		"app.token_ttl = '3600'",
+		"app.keyboard = 'us'",
+		"app.author = '张三'",
+		"app.site = 'https://shop.example:8443/v2/'",
+		"pgaudit.log = 'all, -misc'",
+		"auto_explain.log_min_duration = '250ms'",
+		"timescaledb.last_tuned = '2026-01-01T10:00:00+08:00'",
+		"pgsodium.getkey_script = '/usr/local/bin/getkey'",
+		"archive_command = 'envdir /etc/wal-g/env wal-g wal-push %p'",
 		"cron.database_name = 'postgres'",
 		"app.key_file = '/etc/app/key'",
 		"pg_haops.etcd_endpoints = 'https://10.0.0.9:2379'",
@@ -68,12 +88,30 @@ ordinary_settings_are_kept(void **)
 }
 
 static void
-a_password_of_a_rule_ends_after_its_quotes(void **)
+a_password_of_a_rule_is_found_with_its_method(void **)
 {
-	HaSpan secret = ha_secret_find_in_rules(span_of("radius radiussecrets=\"a b\",c x=y\nldap ldapbindpasswd=d\n"));
+	static const struct
+	{
+		const char *rules;
+		const char *value;
+		const char *method;
+	} cases[] = {
+		{"host a b c radius radiussecrets=\"a b\", c x=y\nldap ldapbindpasswd=d\n", "\"a b\", c", "radius r"},
+		{"host ldap ldap all ldap \"ldapbindpasswd=a b\" x=y\n", "a b\"", "ldap \""},
+		{"host a b c ldap x=\"#\" \\\r\n ldapbindpasswd=d\r\n", "d", "ldap x"},
+		{"host a b c ldap x=y # ldapbindpasswd=old\n", "old", NULL},
+		{"host a b c ldap x=y\n#host a b c ldap ldapbindpasswd=old\n", "old", NULL},
+	};
 
-	assert_int_equal(secret.length, strlen("\"a b\",c"));
-	assert_null(ha_secret_find_in_rules(span_of("host all all all password\n")).at);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+	{
+		HaRuleSecret secret = ha_secret_find_in_rules(span_of(cases[i].rules));
+
+		assert_int_equal(secret.value.length, strlen(cases[i].value));
+		assert_memory_equal(secret.value.at, cases[i].value, strlen(cases[i].value));
+		assert_ptr_equal(secret.method, cases[i].method != NULL ? strstr(cases[i].rules, cases[i].method) : NULL);
+	}
+	assert_null(ha_secret_find_in_rules(span_of("host all all all password\n")).value.at);
 }
 
 static void
@@ -105,7 +143,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(secrets_are_found),
 		cmocka_unit_test(ordinary_settings_are_kept),
-		cmocka_unit_test(a_password_of_a_rule_ends_after_its_quotes),
+		cmocka_unit_test(a_password_of_a_rule_is_found_with_its_method),
 		cmocka_unit_test(a_parcel_needs_the_private_key_and_the_present_password),
 	};
 

@@ -12,6 +12,9 @@
 #include "tcop/tcopprot.h"
 #include "mb/pg_wchar.h"
 
+/* A value that has lost its quotes follows one of these characters. */
+#define BEFORE_VALUES "=<>("
+
 /* PostgreSQL's messages of these classes name objects and limits. Values are in their details, which are not kept. */
 static bool
 has_only_names(int sqlerrcode)
@@ -43,15 +46,17 @@ offset_of(const char *statement, int position)
 
 /*
  * A value in double quotes, or without quotes, fails as a column that does not exist. A message with a second argument
- * names the table, too, and is about a real column name.
+ * names the table, too, and is about a real column name. A value with a dot fails as a table that does not exist.
  */
 static bool
 may_name_value(const ErrorData *error, const char *statement)
 {
 	int position = error->cursorpos;
+	bool is_column = error->sqlerrcode == ERRCODE_UNDEFINED_COLUMN && error->message_id != NULL &&
+		strchr(error->message_id, '%') == strrchr(error->message_id, '%');
+	bool is_table = error->sqlerrcode == ERRCODE_UNDEFINED_TABLE && (position > 0 || error->internalpos > 0);
 
-	if (error->sqlerrcode != ERRCODE_UNDEFINED_COLUMN || error->message_id == NULL ||
-		strchr(error->message_id, '%') != strrchr(error->message_id, '%'))
+	if (!is_column && !is_table)
 		return false;
 	if (error->internalquery != NULL)
 	{
@@ -137,10 +142,10 @@ static const char *
 trusted_part(const ErrorData *error, const char *statement)
 {
 	if (error->sqlerrcode == ERRCODE_SYNTAX_ERROR)
-		return start_of(statement, error->cursorpos, "'");
+		return start_of(statement, error->cursorpos, "'" BEFORE_VALUES);
 	if (error->cursorpos > 0 && may_name_value(error, statement) &&
 		statement[offset_of(statement, error->cursorpos)] != '"')
-		return start_of(statement, error->cursorpos, "=<>(");
+		return start_of(statement, error->cursorpos, BEFORE_VALUES);
 	return statement;
 }
 

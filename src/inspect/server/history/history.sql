@@ -45,6 +45,12 @@ AS 'MODULE_PATHNAME', 'ha_api_without_values';
 COMMENT ON FUNCTION haops_internal.without_values IS
 'a statement without its values and comments; is_analyzed: its names are known to be names';
 
+CREATE FUNCTION haops_internal.plan_without_values(plan text) RETURNS text
+LANGUAGE C IMMUTABLE STRICT PARALLEL SAFE
+AS 'MODULE_PATHNAME', 'ha_api_plan_without_values';
+COMMENT ON FUNCTION haops_internal.plan_without_values IS
+'the output of EXPLAIN without its constants, which may come from a view or a policy';
+
 CREATE FUNCTION haops_internal.with_statements(words text, at timestamptz) RETURNS text
 LANGUAGE C STABLE STRICT PARALLEL RESTRICTED
 AS 'MODULE_PATHNAME', 'ha_api_with_statements';
@@ -148,7 +154,8 @@ COMMENT ON FUNCTION haops.session_history IS
 'shows the load of a period, as average active sessions, by wait event, statement, user, application and database';
 
 GRANT EXECUTE ON FUNCTION haops_internal.history, haops_internal.history_of, haops_internal.history_texts,
-	haops_internal.abridge, haops_internal.without_values, haops_internal.history_member,
+	haops_internal.abridge, haops_internal.without_values, haops_internal.plan_without_values,
+	haops_internal.history_member,
 	haops_internal.is_reported, haops_internal.commit_history, haops.history_gaps, haops.session_history
 	TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.history_export TO pg_monitor;

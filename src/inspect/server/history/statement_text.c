@@ -25,6 +25,7 @@
 
 HA_SQL_FUNCTION(ha_api_abridge);
 HA_SQL_FUNCTION(ha_api_without_values);
+HA_SQL_FUNCTION(ha_api_plan_without_values);
 HA_SQL_FUNCTION(ha_api_with_statements);
 
 /* haops_internal.abridge(statement text, most integer) */
@@ -47,6 +48,16 @@ ha_api_without_values(PG_FUNCTION_ARGS)
 
 	ha_redact(statement, PG_GETARG_BOOL(1) ? HA_REDACT_NORMALIZED : HA_REDACT_UNCHECKED, redacted, size);
 	return CStringGetTextDatum(redacted);
+}
+
+/* haops_internal.plan_without_values(plan text) */
+Datum
+ha_api_plan_without_values(PG_FUNCTION_ARGS)
+{
+	char *plan = TextDatumGetCString(PG_GETARG_DATUM(0));
+
+	ha_redact_plan(plan);
+	return CStringGetTextDatum(plan);
 }
 
 /* A text does not say where it ran, but the rows that have its id do. */

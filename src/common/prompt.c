@@ -1,7 +1,7 @@
 /*
  * prompt.c: see prompt.h.
  */
-#include "cli/prompt.h"
+#include "common/prompt.h"
 
 #include <poll.h>
 #include <stdbool.h>

@@ -1,8 +1,8 @@
 /*
  * prompt.h: asks for a secret.
  */
-#ifndef HA_CLI_PROMPT_H
-#define HA_CLI_PROMPT_H
+#ifndef HA_COMMON_PROMPT_H
+#define HA_COMMON_PROMPT_H
 
 #include <stddef.h>
 
