@@ -50,7 +50,7 @@ sql('CREATE ROLE one; CREATE ROLE all_of; CREATE TABLE owned AS SELECT generate_
 sql("SET ROLE $_; SELECT max(i) FROM owned") for qw(one all_of);
 like(report(qw(--format markdown)), qr/^> .*\n\n {4}\S.*cost=/m, 'in Markdown they keep their lines');
 my ($plans) = grep { $_->{title} =~ /^Generic plans/ } @{ decode_json(report(qw(--format json)))->{sections} };
-is(join(' ', sort map { $_->{plan} =~ /i = 7/ ? 'one' : 'all' } grep { $_->{statement} =~ /FROM owned/ }
+is(join(' ', sort map { $_->{plan} =~ /i = \?/ ? 'one' : 'all' } grep { $_->{statement} =~ /FROM owned/ }
 	@{ $plans->{rows} }), 'all one', 'each role has its own');
 sql('DROP TABLE owned');
 is(join(' ', map { $_->{members} } grep { $_->{object} =~ /script/ } @{ $json->{findings} }), 'n2',
@@ -142,7 +142,7 @@ like(sql("SELECT haops.report('markdown')"),
 	'or else not called well');
 $cluster->until_true(sub {
 		$cluster->run_ok('psql', '-h', $cluster->dir, '-p', $cluster->node('n2')->{port}, '-c', 'TABLE pg_am', 'app');
-		sql("SELECT count(*) > 0 FROM haops.statement_activity() WHERE database = 'app'") eq 't';
+		sql("SELECT bool_or(database = 'app') FROM haops.statement_activity(now() - interval '1 h', now())") eq 't';
 	}, 'the history has a statement of that database', 150);
 $json = decode_json(report(qw(--format json --database app)));
 is(join(', ', sort grep { /^(?!Settings)[A-Z]/ } map { $_->{name} // "" } @{ $json->{not_checked} }), '',
