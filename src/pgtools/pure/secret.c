@@ -141,9 +141,9 @@ ends_with_any(HaSpan word, const char *const list[])
 static bool
 names_secret(HaSpan name)
 {
-	static const char *const secrets[] = {"auth", "credential", "credentials", "hmac",	   "key",	 "keys",
-										  "pass", "passphrase", "passwd",	   "password", "pepper", "pin",
-										  "pw",	  "pwd",		"salt",		   "secret",   "token",	 NULL};
+	static const char *const secrets[] = {"auth",		"credential", "hmac",	  "key",	"license", "pass",
+										  "passphrase", "passwd",	  "password", "pepper", "pin",	   "pw",
+										  "pwd",		"salt",		  "secret",	  "token",	NULL};
 	static const char *const properties[] = {"days",   "dir",  "directory", "file",	   "length", "path",
 											 "script", "size", "seconds",	"timeout", "ttl",	 NULL};
 
@@ -151,7 +151,10 @@ names_secret(HaSpan name)
 		return false;
 	while (name.length > 0)
 	{
-		if (ends_with_any(take_part(&name, "_"), secrets))
+		HaSpan word = take_part(&name, "_");
+		HaSpan singular = {word.at, word.length - (word.length > 0 && word.at[word.length - 1] == 's')};
+
+		if (ends_with_any(word, secrets) || ends_with_any(singular, secrets))
 			return true;
 	}
 	return false;
@@ -289,6 +292,8 @@ ha_secret_find_in_rules(HaSpan rules)
 		found.value = after(word, "ldapbindpasswd=");
 		if (found.value.at == NULL)
 			found.value = after(word, "radiussecrets=");
+		if (found.value.length > 0 && word.at[0] == '"' && word.at[word.length - 1] == '"')
+			found.value.length--; /* That quote belongs to the whole option. */
 	}
 	return found;
 }

@@ -90,8 +90,10 @@ static bool
 lacks_rules_password(void)
 {
 	char *file = ha_files_read(HbaFileName, HA_SAVED_SIZE, NULL);
-	bool lacks = file == NULL || strstr(file, "=" HA_SECRET_NOT_KEPT) != NULL;
+	bool lacks = file == NULL;
 
+	for (char *rest = file, *line; (line = strsep(&rest, "\n")) != NULL;)
+		lacks |= line[strspn(line, " \t")] != '#' && strstr(line, "=" HA_SECRET_NOT_KEPT) != NULL;
 	free(file);
 	return lacks;
 }
@@ -108,9 +110,9 @@ ha_protection_present(const HaStatus *status)
 	if (status->config.k_min > 0)
 		appendStringInfo(list, HA_PROTECTION_AT_LEAST "%u,", status->config.k_min);
 	add_channels(list);
-	add_settings(list, ha_shown_read_files(), false);
 	if (has_rules_password() && !lacks_rules_password())
 		appendStringInfoString(list, HA_PROTECTION_RULES_PASSWORD ",");
+	add_settings(list, ha_shown_read_files(), false);
 	return list->data;
 }
 

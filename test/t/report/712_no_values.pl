@@ -108,5 +108,11 @@ subtest settings => sub {
 	program(qw(config reset app.secret));
 	unlike(HaBackup::read_file($cluster->state_file('n1', 'pg_haops.conf')), qr/for all/, 'a reset keeps no old value');
 	like(join('', $cluster->run(qw(pg_haops config undo --data), $data)), qr/^1.*has not kept it/s, 'and undo says so');
+
+	program(qw(config set app.token=hushed));
+	$cluster->stop('n1');
+	program('uninstall');
+	like($cluster->run_ok(qw(postgres -C app.token -D), $data), qr/^hushed$/, 'a former member keeps its secrets');
+	is(files_with_mark($data . "/PG_VERSION", glob "$data/pg_haops*"), '', 'and no file of pg_haops has one');
 };
 done_testing();

@@ -40,9 +40,10 @@ my $origins = $cluster->sql('n1', q{SELECT max(name) FROM pg_settings WHERE name
 $cluster->sql('n1', q{SELECT pg_replication_origin_create('o' || i) FROM generate_series(1, 12) i});
 like(told(qw(config set), "$origins=11"), qr/nothing was changed.*at least 12,/, 'refused: no room for the origins');
 $cluster->sql('n1', 'SELECT pg_replication_origin_drop(roname) FROM pg_replication_origin');
-like(told(qw(config set work_mem=7MB), "shop.motto=it's \\ #1"), qr/version 1 .* every member/, 'a change');
+like(told(qw(config set work_mem=7MB shop.motto=cheap), "syslog_ident=it's \\ #1"),
+	qr/version 1 .* every member/, 'a change');
 is(everywhere('work_mem'), '7MB 7MB 7MB', 'is in force when the command ends');
-is($cluster->sql('n3', 'SHOW shop.motto'), "it's \\ #1", 'with its quotes');
+is($cluster->sql('n3', 'SHOW syslog_ident'), "it's \\ #1", 'with its quotes');
 $cluster->sql('n1', $_) for "ALTER SYSTEM SET log_statement = 'all'", 'SELECT pg_reload_conf()';
 like(told(qw(config set work_mem=banana)), qr/invalid value/, 'another try');
 unlike($cluster->log_of('n1'), qr/statement: DO LANGUAGE/, 'logs no setting');
@@ -63,7 +64,7 @@ is(everywhere('work_mem'), '8MB 8MB 8MB', 'edit');
 like(told(qw(config history)), qr/version 2: .*- shop.motto = \.\.\.\n  - work_mem = '7MB'\n  \+ work_mem = '8MB'/s,
 	'history');
 told(qw(config undo));
-is(everywhere('work_mem') . $cluster->sql('n1', 'SHOW shop.motto'), "7MB 7MB 7MBit's \\ #1", 'undo');
+is(everywhere('work_mem') . $cluster->sql('n1', 'SHOW shop.motto'), '7MB 7MB 7MBcheap', 'undo');
 $cluster->sql('n3', "ALTER SYSTEM SET work_mem = '5MB'");
 like(told(qw(config reset work_mem)), qr/n3 keeps its own work_mem/, 'ALTER SYSTEM is named');
 is(everywhere('work_mem'), '4MB 4MB 5MB', 'reset');

@@ -57,9 +57,7 @@ like(told(qw(events --data), $data), qr/version 3 of the cluster-wide settings, 
 $cluster->run_ok('pg_basebackup', '-h', $dir, '-p', $cluster->node('n2')->{port}, '-c', 'fast', '-D', "$dir/copy");
 like(told('uninstall', '--data', "$dir/copy"), qr/now off: archiving \(archive_mode\)/, 'a copy');
 is(setting("$dir/copy", 'archive_mode'), 'off', "does not write into the cluster's archive");
-unlike(HaBackup::read_file("$dir/copy/postgresql.conf"), qr/hushed/,
-	"a secret of the cluster's settings stays private");
-is(setting("$dir/copy", 'recovery_end_command'), 'hushed', 'and in force');
+is(setting("$dir/copy", 'recovery_end_command'), '', "and lacks a secret of the cluster's settings");
 
 # As if another member had been promoted from this timeline before.
 my $segment = $cluster->sql('n1', 'SELECT pg_walfile_name(pg_current_wal_lsn() + 1)');

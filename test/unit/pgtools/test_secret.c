@@ -27,6 +27,7 @@ secrets_are_found(void **)
 		"app.billing = 'sk_4eC39HqLyjWDarjtT1zdp7dc'",
 		"app.smtp_pw = 'letters'",
 		"app.secretKey = 'letters'",
+		"app.jwt_secrets = 'correct-horse'",
 		"app.key1 = 'letters'",
 		"app.pin_password = '1234'",
 		"app.sk = 'ab29cd'",
@@ -97,7 +98,7 @@ a_password_of_a_rule_is_found_with_its_method(void **)
 		const char *method;
 	} cases[] = {
 		{"host a b c radius radiussecrets=\"a b\", c x=y\nldap ldapbindpasswd=d\n", "\"a b\", c", "radius r"},
-		{"host ldap ldap all ldap \"ldapbindpasswd=a b\" x=y\n", "a b\"", "ldap \""},
+		{"host ldap ldap all ldap \"ldapbindpasswd=a b\" x=y\n", "a b", "ldap \""},
 		{"host a b c ldap x=\"#\" \\\r\n ldapbindpasswd=d\r\n", "d", "ldap x"},
 		{"host a b c ldap x=y # ldapbindpasswd=old\n", "old", NULL},
 		{"host a b c ldap x=y\n#host a b c ldap ldapbindpasswd=old\n", "old", NULL},
