@@ -144,7 +144,9 @@ subtest 'the page and the report' => sub {
 	$story->sql("SELECT import('$_', 'old', \$\$SELECT at - interval '1 min', at, $rows{$_}
 		FROM generate_series(1, 60) n, date_trunc('minute', now() - (300 - n) * interval '1 min') at,
 			CAST(1 + n / 51 AS bigint) id, CAST(1 + n / 51 * 40 AS bigint) s ORDER BY n\$\$)") for sort keys %rows;
-	like($story->sql("SELECT haops.report('json')::json -> 'summary'"), $why, 'the summary of the report says why');
+	my $report = $server->run_ok(qw(pg_haops report --format json --data), $server->data('n1'));
+	like(join('', map { $_->{message} } @{ JSON::PP::decode_json($report)->{summary} }), $why,
+		'the summary of the report says why');
 
 	HaBackup::write_file($passwords, 'anna:' . crypt('secret', '$6$salt$') . "\n");
 	chmod 0600, $passwords;
