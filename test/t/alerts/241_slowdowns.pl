@@ -4,6 +4,7 @@ use warnings;
 use HaAlerts;
 use HaBackup;
 use HaWeb;
+use JSON::PP ();
 use MIME::Base64 qw(encode_base64);
 use Test::More;
 
