@@ -265,26 +265,19 @@ SELECT haops_internal.add_default_rule('connections_over_200', threshold => 200,
 SELECT haops_internal.add_default_rule('sequence_ends', threshold => 75, critical_threshold => 90, unit => 'percent',
 	every => '2 min', identified_by => '{schema, sequence}', remedy => 'TABLE haops_brief.sequences;',
 	databases => '{*}', query =>
-	$$SELECT s.schema, s."sequence", max(s.percent) AS value,
-		CASE WHEN bool_or(s.note ->> 0 = 'sequence.unknown_column') THEN 'This assumes an integer column. If the '
-			'sequence feeds a bigint, say so with ALTER SEQUENCE ... OWNED BY.'
-			ELSE 'Inserts fail when the sequence or its column runs out of values.' END AS risk,
-		CASE WHEN bool_or(s.note ->> 0 = 'sequence.unknown_column')
-			THEN '此处假定该列为 integer；若序列用于 bigint 列，请用 ALTER SEQUENCE ... OWNED BY 指明。'
-			ELSE '序列或其所在列的取值用尽后，插入会失败。' END AS risk_zh
-		FROM haops_internal.sequences s
+	$$SELECT s.schema, s."sequence", max(s.percent) AS value FROM haops_internal.sequences s
 		WHERE (s.percent > 0 OR s.note ->> 0 IN ('sequence.locked', 'sequence.cycles_unique'))
 			AND s.schema NOT IN ('haops', 'haops_internal')
 		GROUP BY 1, 2 ORDER BY coalesce(max(s.percent), 50) DESC LIMIT 5000$$,
 	summary => '{node}: sequence {schema}.{sequence} in database {database} has used {value} of its range',
-	description => '{risk} If you set a MAXVALUE, raise it. '
+	description => 'Inserts fail when the sequence or its column runs out of values. If you set a MAXVALUE, raise it. '
 	'Otherwise log in as the owner and change the column to bigint, which locks and rewrites the table; also run ALTER '
 	'SEQUENCE ... AS bigint. An old copy of the table keeps this alert firing until you run DROP DEFAULT on its '
-	'column.',
+	'column. If no column is known, an integer is assumed: name a bigint with ALTER SEQUENCE ... OWNED BY.',
 	summary_zh => '{node}：数据库 {database} 的序列 {schema}.{sequence} 已使用 {value}',
-	description_zh => '{risk_zh}若设置过 MAXVALUE，请将其调大；否则请以属主身份把列改为 '
+	description_zh => '序列或其所在列的取值用尽后，插入会失败。若设置过 MAXVALUE，请将其调大；否则请以属主身份把列改为 '
 	'bigint（会锁表并重写整个表），并执行 ALTER SEQUENCE ... AS bigint。若该表有旧副本，需对副本的列执行 DROP DEFAULT，'
-	'告警才会恢复。');
+	'告警才会恢复。所属列未知时按 integer 估计；若为 bigint，请用 ALTER SEQUENCE ... OWNED BY 指明。');
 SELECT haops_internal.add_default_rule('table_bloat', threshold => 30, end_threshold => 25, unit => 'percent',
 	pending_for => '6 h', keep_firing_for => '1 min', every => '1 h', identified_by => '{schema, table}',
 	remedy => 'TABLE haops_brief.table_bloat;', databases => '{*}', query =>

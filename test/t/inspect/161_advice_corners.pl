@@ -256,8 +256,6 @@ subtest 'an application takes its keys from a sequence' => sub {
 	sql("CREATE SEQUENCE own_hand; SELECT setval('own_hand', 2104000000)");
 	sql('CREATE TABLE entity (id int PRIMARY KEY); CREATE TABLE wide_entity (id bigint PRIMARY KEY)');
 	is(sql($used), '|98', 'an integer key without a default may be the one');
-	my $rule = sql("SELECT query FROM haops.alert_rule WHERE name = 'sequence_ends'");
-	like(sql("SELECT risk FROM ($rule) q WHERE sequence = 'own_hand'"), qr/^This assumes/, 'and the card says so');
 	sql("INSERT INTO wide_entity VALUES (nextval('own_hand'))");
 	is(sql($used), '|0', 'unless a wider key has its values');
 	sql("INSERT INTO entity VALUES (nextval('own_hand'))");
