@@ -49,7 +49,7 @@ subtest errors => sub {
 	$app->error($_) for q{INSERT INTO card VALUES ('O'Brien', 'hunter2', 'x'y')}, 'ALTER ROLE app PASSWORD hunter2';
 	is(eventually("SELECT string_agg(message || ': ' || query, '|' ORDER BY query) FROM haops.error_history()
 		WHERE sqlstate = '42601' HAVING count(*) = 2"),
-		'syntax error: ALTER ROLE app PASSWORD ...|syntax error: INSERT INTO card VALUES ( ...',
+		'syntax error: ALTER ROLE app PASSWORD ...|syntax error: INSERT INTO card VALUES ...',
 		'a syntax error keeps only the start of its statement');
 	$server->sql('n1', 'SELECT 1 AS previous_session') for 1 .. 3;
 	$server->run('psql', '-XAw', '-h', $server->dir, '-p', $server->node('n1')->{port}, '-U', 'hunter2', '-d', 'shop');

@@ -123,8 +123,8 @@ like(($cluster->run('psql', '-Xw', "$as_backup replication=database", '-c', ''))
 like(($cluster->run('psql', '-Xw', $as_backup, '-c',
 	q{SELECT haops_internal.backup_report('{"server": {}, "backups": [{"duration_s": "NaN"}]}')}))[2],
 	qr/check constraint/, 'nor break the views');
-my $hidden = IPC::Run::start([ 'psql', '-XAtw', "$as_backup options='-c post_auth_delay=6'", '-c', 'SELECT 4711' ],
-	'<', \undef, '>', \my $late, '2>&1');
+my $hidden = IPC::Run::start([ 'psql', '-XAtw', "$as_backup options='-c post_auth_delay=6'",
+		'-c', 'SELECT 4711 FROM pg_sleep(30)' ], '<', \undef, '>', \my $late, '2>&1');
 $cluster->pass_time(1);
 $cluster->run_ok('pg_haops', 'rotate-key', '--data', $cluster->data('n1'));
 $backup->until_sql("SELECT count(*) = 0 FROM pg_stat_activity WHERE usename = 'haops_backup'",
