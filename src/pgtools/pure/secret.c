@@ -8,6 +8,8 @@
 #define HARMLESS_DIGITS_MAX 3
 #define PLAIN_WORD_MAX 24 /* More letters or digits in a row are taken for a generated key. */
 #define MIXED_WORD_MAX 8  /* This is the limit for a word such as "node1" or "250ms". */
+#define LIST_SIGNS " _-+./,:*"
+#define SENTENCE_SIGNS "'#\\()!?%"
 
 static const char *const telling_words[] = {"pass", "pw", "secret", "token", "key", "cred", "salt", NULL};
 
@@ -110,13 +112,17 @@ is_plain_word(HaSpan word)
 	return (changes == 0 && ascii <= PLAIN_WORD_MAX) || (changes == 1 && ascii <= MIXED_WORD_MAX);
 }
 
-/* Words, numbers, paths and lists of them are plain. A token, a login or a structured text is not. */
+/* Words, numbers, paths, lists and sentences are plain. A token, a login or a structured text is not. */
 static bool
 is_plain_value(HaSpan value)
 {
+	const char *separators = LIST_SIGNS;
+
+	if (has(value, " "))
+		separators = LIST_SIGNS SENTENCE_SIGNS;
 	while (value.length > 0)
 	{
-		if (!is_plain_word(take_part(&value, " _-+./,:*")))
+		if (!is_plain_word(take_part(&value, separators)))
 			return false;
 	}
 	return true;
