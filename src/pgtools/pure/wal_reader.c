@@ -2,84 +2,13 @@
  * wal_reader.c: see wal_reader.h.
  */
 #include "pgtools/pure/saved_config.h"
+#include "pgtools/pure/wal_layout.h"
 #include "pgtools/pure/wal_reader.h"
 
 #define ALIGNED(bytes) (((bytes) + 7) & ~(uint64_t) 7)
 #define POSTGRES_EPOCH_US INT64_C(946684800000000)
 #define TIME_MAX_US INT64_C(250000000000000000) /* before the year 10000 */
 
-typedef struct Page
-{
-	uint16_t magic;
-	uint16_t info;
-	uint32_t tli;
-	uint64_t address;
-	uint32_t remaining_bytes;
-	/* On the first page of a segment only */
-	uint64_t system_id;
-	uint32_t segment_bytes;
-	uint32_t page_bytes;
-} Page;
-
-#define PAGE_SHORT_BYTES 24
-#define PAGE_CONTINUES 0x1
-#define PAGE_LONG 0x2
-#define PAGE_OVERWRITES 0x8
-#define PAGE_FLAGS 0xF
-
-typedef struct Header
-{
-	uint32_t total;
-	uint32_t xid;
-	uint64_t previous;
-	uint8_t info;
-	uint8_t manager;
-	uint32_t crc;
-} Header;
-
-#define MANAGER_XLOG 0
-#define MANAGER_TRANSACTION 1
-#define MANAGER_STORAGE 2
-#define MANAGER_DATABASE 4
-#define MANAGER_TABLESPACE 5
-#define MANAGER_STANDBY 8
-#define MANAGER_HEAP2 9
-#define MANAGER_HEAP 10
-#define INFO_DATABASE_DROP 0x20
-#define INFO_FILE_CREATE 0x10
-#define INFO_RUNNING 0x10
-#define INFO_INSERT 0x00
-#define INFO_DELETE 0x10
-#define INFO_UPDATE 0x20
-#define INFO_HOT_UPDATE 0x40
-#define INFO_MULTI_INSERT 0x50
-#define INFO_NEW_PAGE 0x80
-#define DELETE_TAKES_BACK 0x08
-#define DELETE_MOVES 0x10
-#define BLOCK_HAS_IMAGE 0x10
-#define BLOCK_SAME_RELATION 0x80
-#define IMAGE_HAS_HOLE 0x01
-#define IMAGE_COMPRESSED 0x1C
-#define ID_BLOCK_MAX 32
-#define INFO_IN_PLACE 0x70
-#define INFO_NOOP 0x20
-#define INFO_SWITCH 0x40
-#define INFO_RESTORE_POINT 0x70
-#define INFO_COMMIT_PREPARED 0x30
-#define INFO_ABORT 0x20
-#define INFO_ABORT_PREPARED 0x40
-#define INFO_HAS_PARTS 0x80
-#define PART_DATABASE 0x1
-#define PART_SUBTRANSACTIONS 0x2
-#define PART_FILES 0x4
-#define PART_INVALIDATIONS 0x8
-#define PART_PREPARED 0x10
-#define PART_STATISTICS 0x100
-#define MAGIC_17 0xD116
-#define ID_TOP_XID 252
-#define ID_ORIGIN 253
-#define ID_DATA_LONG 254
-#define ID_DATA_SHORT 255
 #define ZEROS 64 /* more than is read beyond the shortest record */
 
 /* ---- CRC-32C, eight bytes at a time: all WAL of a restore goes through here ---- */
@@ -121,7 +50,7 @@ static const uint8_t *
 main_data(HaWalReader *reader)
 {
 	size_t kept = reader->total < sizeof(reader->head) - ZEROS ? reader->total : sizeof(reader->head) - ZEROS;
-	const uint8_t *at = reader->head + sizeof(Header);
+	const uint8_t *at = reader->head + sizeof(HaWalRecordHeader);
 
 	memset(reader->head + kept, 0, ZEROS);
 	at += *at == ID_ORIGIN ? 3 : 0;
@@ -142,10 +71,10 @@ wall_time(const uint8_t *data)
 static bool
 is_shared(const HaWalReader *reader)
 {
-	static const uint32_t global[] = {1664, 0};
+	static const uint32_t global[] = {GLOBAL_TABLESPACE, 0};
 	bool shared = false;
 
-	for (size_t at = sizeof(Header) + 4; at < sizeof(Header) + 12 && at + sizeof(global) <= reader->total; at++)
+	for (size_t at = sizeof(HaWalRecordHeader) + 4; at < sizeof(HaWalRecordHeader) + 12 && at + sizeof(global) <= reader->total; at++)
 		shared = shared || memcmp(reader->head + at, global, sizeof(global)) == 0;
 	return shared;
 }
@@ -206,7 +135,7 @@ byte_at(const HaWalReader *reader, uint64_t at)
 static uint64_t
 read_blocks(const HaWalReader *reader, HaWalRecord *record)
 {
-	uint64_t at = sizeof(Header);
+	uint64_t at = sizeof(HaWalRecordHeader);
 	uint32_t main_bytes;
 
 	for (uint8_t id; at < reader->total && (id = byte_at(reader, at)) <= ID_BLOCK_MAX; at += sizeof(uint32_t))
@@ -222,7 +151,7 @@ read_blocks(const HaWalReader *reader, HaWalRecord *record)
 		at += flags & BLOCK_SAME_RELATION ? 0 : sizeof(record->relation);
 		if (id == 0)
 			record->rows.new.block = number_at(reader, at);
-		if (id <= 1 && (flags & 0x0F) == 0)
+		if (id <= 1 && (flags & BLOCK_FORK) == 0)
 			record->rows.old.block = number_at(reader, at);
 	}
 	at += byte_at(reader, at) == ID_ORIGIN ? 3 : 0;
@@ -233,39 +162,39 @@ read_blocks(const HaWalReader *reader, HaWalRecord *record)
 
 /* The layouts are xl_heap_insert, xl_heap_delete, xl_heap_update and xl_heap_multi_insert. */
 static void
-describe_rows(const HaWalReader *reader, const Header *header, HaWalRecord *record)
+describe_rows(const HaWalReader *reader, const HaWalRecordHeader *header, HaWalRecord *record)
 {
-	uint8_t operation = header->info & 0x70;
+	uint8_t operation = header->info & INFO_OPERATION;
 	uint64_t at = read_blocks(reader, record);
 	HaWalRows *rows = &record->rows;
 
 	rows->count = 1;
 	if (header->manager == MANAGER_HEAP2)
 	{
-		rows->count = short_at(reader, at + 2);
-		rows->offsets = header->info & INFO_NEW_PAGE ? NULL : bytes_at(reader, at + 4, 2 * (uint64_t) rows->count);
-		rows->new.offset = header->info & INFO_NEW_PAGE ? 1 : short_at(reader, at + 4);
+		rows->count = short_at(reader, at + MULTI_INSERT_COUNT_AT);
+		rows->offsets = header->info & INFO_NEW_PAGE ? NULL : bytes_at(reader, at + MULTI_INSERT_OFFSETS_AT, 2 * (uint64_t) rows->count);
+		rows->new.offset = header->info & INFO_NEW_PAGE ? 1 : short_at(reader, at + MULTI_INSERT_OFFSETS_AT);
 	}
 	else if (operation == INFO_INSERT)
 		rows->new.offset = short_at(reader, at);
 	else if (operation == INFO_DELETE)
 	{
-		rows->old.offset = short_at(reader, at + 4);
-		rows->takes_back = (byte_at(reader, at + 7) & DELETE_TAKES_BACK) != 0;
-		rows->moves = (byte_at(reader, at + 7) & DELETE_MOVES) != 0;
+		rows->old.offset = short_at(reader, at + OLD_OFFSET_AT);
+		rows->takes_back = (byte_at(reader, at + DELETE_FLAGS_AT) & DELETE_TAKES_BACK) != 0;
+		rows->moves = (byte_at(reader, at + DELETE_FLAGS_AT) & DELETE_MOVES) != 0;
 	}
 	else
 	{
-		rows->old.offset = short_at(reader, at + 4);
-		rows->new.offset = short_at(reader, at + 12);
+		rows->old.offset = short_at(reader, at + OLD_OFFSET_AT);
+		rows->new.offset = short_at(reader, at + UPDATE_NEW_OFFSET_AT);
 	}
 	record->kind = rows->old.offset != 0 || rows->new.offset != 0 ? HA_WAL_ROWS : HA_WAL_OTHER;
 }
 
 static bool
-changes_rows(const Header *header)
+changes_rows(const HaWalRecordHeader *header)
 {
-	uint8_t operation = header->info & 0x70;
+	uint8_t operation = header->info & INFO_OPERATION;
 
 	return (header->manager == MANAGER_HEAP && (operation <= INFO_UPDATE || operation == INFO_HOT_UPDATE)) ||
 		(header->manager == MANAGER_HEAP2 && operation == INFO_MULTI_INSERT);
@@ -273,12 +202,12 @@ changes_rows(const Header *header)
 
 /* The xid of a prepared transaction is not in the header, but follows several lists (ParseCommitRecord()). */
 static void
-describe_transaction_end(HaWalReader *reader, const Header *header, HaWalRecord *record)
+describe_transaction_end(HaWalReader *reader, const HaWalRecordHeader *header, HaWalRecord *record)
 {
 	const uint32_t lists[][2] = {{PART_SUBTRANSACTIONS, 4},
-								 {PART_FILES, 12},
-								 {PART_STATISTICS, reader->magic > MAGIC_17 ? 16 : 12},
-								 {PART_INVALIDATIONS, 16}};
+								 {PART_FILES, FILE_BYTES},
+								 {PART_STATISTICS, STATISTIC_BYTES(reader->magic)},
+								 {PART_INVALIDATIONS, INVALIDATION_BYTES}};
 	uint64_t at = (uint64_t) (main_data(reader) - reader->head) + sizeof(int64_t);
 	uint32_t parts = header->info & INFO_HAS_PARTS ? number_at(reader, at) : 0;
 
@@ -321,20 +250,20 @@ describe_own(HaWalReader *reader, HaWalRecord *record)
 }
 
 static void
-describe(HaWalReader *reader, const Header *header, HaWalRecord *record)
+describe(HaWalReader *reader, const HaWalRecordHeader *header, HaWalRecord *record)
 {
-	uint8_t info = header->info & 0xF0;
+	uint8_t info = header->info & INFO_OF_MANAGER;
 
 	if (changes_rows(header))
 		describe_rows(reader, header, record);
-	else if (header->manager == MANAGER_TRANSACTION && ((info & 0x70) == 0 || (info & 0x70) == INFO_COMMIT_PREPARED))
+	else if (header->manager == MANAGER_TRANSACTION && ((info & INFO_OPERATION) == INFO_COMMIT || (info & INFO_OPERATION) == INFO_COMMIT_PREPARED))
 	{
 		record->kind = HA_WAL_COMMIT;
 		record->wall_us = wall_time(main_data(reader));
 		describe_transaction_end(reader, header, record);
 	}
 	else if (header->manager == MANAGER_TRANSACTION &&
-			 ((info & 0x70) == INFO_ABORT || (info & 0x70) == INFO_ABORT_PREPARED))
+			 ((info & INFO_OPERATION) == INFO_ABORT || (info & INFO_OPERATION) == INFO_ABORT_PREPARED))
 	{
 		record->kind = HA_WAL_ABORT;
 		describe_transaction_end(reader, header, record);
@@ -347,7 +276,7 @@ describe(HaWalReader *reader, const Header *header, HaWalRecord *record)
 		record->wall_us = wall_time(main_data(reader));
 		record->name = (const char *) main_data(reader) + sizeof(int64_t);
 	}
-	else if (header->manager == MANAGER_TABLESPACE && info == 0)
+	else if (header->manager == MANAGER_TABLESPACE && info == INFO_TABLESPACE_CREATE)
 	{
 		record->kind = HA_WAL_TABLESPACE;
 		record->name = (const char *) main_data(reader) + sizeof(uint32_t);
@@ -361,11 +290,11 @@ describe(HaWalReader *reader, const Header *header, HaWalRecord *record)
 	else if (header->manager == MANAGER_STANDBY && info == INFO_RUNNING)
 	{
 		record->kind = HA_WAL_RUNNING;
-		memcpy(&record->next_xid, main_data(reader) + 12, sizeof(record->next_xid));
+		memcpy(&record->next_xid, main_data(reader) + RUNNING_NEXT_XID_AT, sizeof(record->next_xid));
 	}
 	else if (header->manager == MANAGER_DATABASE && info == INFO_DATABASE_DROP)
 		record->kind = HA_WAL_DATABASE_DROP;
-	else if (header->manager == MANAGER_HEAP && (info & 0x70) == INFO_IN_PLACE && is_shared(reader))
+	else if (header->manager == MANAGER_HEAP && (info & INFO_OPERATION) == INFO_IN_PLACE && is_shared(reader))
 		record->kind = HA_WAL_DATABASE_MARK;
 }
 
@@ -393,17 +322,17 @@ static HaWalEnd
 end_record(HaWalReader *reader, HaWalVisit visit, void *self)
 {
 	HaWalRecord record = {.start = reader->start, .name = ""};
-	Header header;
+	HaWalRecordHeader header;
 
 	reader->done = 0;
 	reader->position = ALIGNED(reader->position);
 	if (reader->skipped)
 		return HA_WAL_MORE;
 	memcpy(&header, reader->head, sizeof(header));
-	add_crc(reader, reader->head, offsetof(Header, crc));
+	add_crc(reader, reader->head, offsetof(HaWalRecordHeader, crc));
 	if (~reader->crc != header.crc || (reader->last != 0 && header.previous != reader->last))
 		return HA_WAL_DAMAGED;
-	if (header.manager == MANAGER_XLOG && (header.info & 0xF0) == INFO_SWITCH)
+	if (header.manager == MANAGER_XLOG && (header.info & INFO_OF_MANAGER) == INFO_SWITCH)
 		reader->position += -reader->position % reader->segment_bytes;
 	reader->last = reader->start;
 	record.end = reader->position;
@@ -415,7 +344,7 @@ end_record(HaWalReader *reader, HaWalVisit visit, void *self)
 static void
 take_bytes(HaWalReader *reader, const uint8_t *bytes, uint32_t count)
 {
-	size_t of_header = reader->done < sizeof(Header) ? sizeof(Header) - reader->done : 0;
+	size_t of_header = reader->done < sizeof(HaWalRecordHeader) ? sizeof(HaWalRecordHeader) - reader->done : 0;
 	size_t room = reader->done < sizeof(reader->head) ? sizeof(reader->head) - reader->done : 0;
 
 	if (room > 0)
@@ -434,14 +363,14 @@ static bool
 enter_page(HaWalReader *reader, const uint8_t *bytes)
 {
 	bool first = reader->position % reader->segment_bytes == 0;
-	Page page;
+	HaWalPageHeader page;
 
 	memcpy(&page, bytes, sizeof(page));
 	if (page.address != reader->position || (reader->magic != 0 && page.magic != reader->magic) ||
-		page.tli < reader->tli || (page.info & ~PAGE_FLAGS) != 0 || first != ((page.info & PAGE_LONG) != 0))
+		page.tli < reader->tli || (page.info & ~PAGE_FLAGS(page.magic)) != 0 || first != ((page.info & PAGE_LONG) != 0))
 		return false;
 	reader->position += first ? sizeof(page) : PAGE_SHORT_BYTES;
-	if (page.info & PAGE_OVERWRITES)
+	if (page.info & PAGE_OVERWRITES(page.magic))
 		reader->done = 0; /* a crash has cut the record off */
 	if (reader->start == 0 && reader->magic == 0 && (page.info & PAGE_CONTINUES) && page.remaining_bytes < UINT32_MAX)
 	{
@@ -460,7 +389,7 @@ enter_page(HaWalReader *reader, const uint8_t *bytes)
 static uint32_t
 page_size(const HaWalReader *reader, const uint8_t *bytes)
 {
-	Page page;
+	HaWalPageHeader page;
 
 	memcpy(&page, bytes, sizeof(page));
 	return page.system_id == reader->system_id && page.segment_bytes == reader->segment_bytes &&
@@ -498,7 +427,7 @@ has_successor(const HaWalReader *reader, const uint8_t *bytes, HaLsn base, uint3
 {
 	if (reader->done == 0 || reader->skipped || reader->start < base)
 		return false;
-	for (HaLsn at = reader->start - base + sizeof(Header); at < written; at += sizeof(HaLsn))
+	for (HaLsn at = reader->start - base + sizeof(HaWalRecordHeader); at < written; at += sizeof(HaLsn))
 	{
 		if (memcmp(bytes + at, &reader->start, sizeof(HaLsn)) == 0)
 			return true;
@@ -532,7 +461,7 @@ ha_wal_reader_read(HaWalReader *reader, const uint8_t *bytes, bool partial, HaWa
 		if (reader->done == 0)
 		{
 			memcpy(&reader->total, bytes + offset, sizeof(reader->total));
-			if (reader->total < sizeof(Header))
+			if (reader->total < sizeof(HaWalRecordHeader))
 				return HA_WAL_DAMAGED;
 			reader->start = reader->position;
 			reader->skipped = false;

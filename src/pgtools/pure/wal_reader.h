@@ -4,8 +4,8 @@
  * PostgreSQL takes a damaged record for the end of the WAL, and so does pg_waldump. A backup must tell the two apart,
  * and needs an opinion of its own with which the end of a recovery can be compared.
  *
- * E46: the headers of pages and records, and the beginnings of these kinds of records, are the same from 15 to 19
- * (xlogrecord.h, xlog_internal.h). The WAL is of a machine with our byte order and an alignment of 8.
+ * E46: wal_layout.h has the headers of pages and records, and the beginnings of these kinds of records, for 15 to 19.
+ * The WAL is of a machine with our byte order and an alignment of 8.
  * 500_backup_restore.pl compares the reader with pg_waldump.
  */
 #ifndef HA_PGTOOLS_PURE_WAL_READER_H

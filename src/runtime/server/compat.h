@@ -85,8 +85,10 @@ ha_has_free_procs(int count)
 /* The number of the file of a relation of this database that the relation map holds. */
 #if PG_VERSION_NUM >= 160000
 #define ha_mapped_filenode(relation) RelationMapOidToFilenumber((relation), false)
+#define HA_XINFO_HAS_FILES XACT_XINFO_HAS_RELFILELOCATORS
 #else
 #define ha_mapped_filenode(relation) RelationMapOidToFilenode((relation), false)
+#define HA_XINFO_HAS_FILES XACT_XINFO_HAS_RELFILENODES
 #endif
 
 /*

@@ -126,12 +126,37 @@ test_a_record_goes_on_in_the_next_segment(void **state)
 	assert_int_equal(last.end, SEGMENT + begun);
 }
 
+/* After a crash, PostgreSQL starts the next page with a flag instead of the rest of the record. */
+static void
+test_a_record_that_a_crash_has_cut_off_is_no_damage(void **)
+{
+	static const uint16_t magic_and_flag[][2] = {{0xD110, 0x8}, {0xD118, 0x8}, {0xD122, 0x4}};
+	HaWalRecord last;
+
+	for (size_t i = 0; i < sizeof(magic_and_flag) / sizeof(magic_and_flag[0]); i++)
+	{
+		memset(wal, 0, sizeof(wal));
+		at = previous = 0;
+		put_commit(45, 1);
+		put_commit(PAGE, 2);
+		memset(wal + PAGE, 0, PAGE);
+		at = PAGE;
+		previous = SEGMENT + 40;
+		put_commit(45, 3);
+		memcpy(wal, magic_and_flag[i], sizeof(uint16_t));
+		memcpy(wal + PAGE, magic_and_flag[i], sizeof(magic_and_flag[i]));
+		assert_int_equal(read_first(true, &last), HA_WAL_END);
+		assert_int_equal(last.end, SEGMENT + at);
+	}
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_changed_byte_of_a_record_is_damage),
 		cmocka_unit_test(test_a_record_goes_on_in_the_next_segment),
+		cmocka_unit_test(test_a_record_that_a_crash_has_cut_off_is_no_damage),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
