@@ -177,7 +177,7 @@ ha_reach_all_proven(HaReach *reach, const HaStatus *leader)
 	{
 		if (member->id != leader->id && (member->flags & HA_MEMBER_DATA) && !ha_members_row(leader, member).delayed &&
 			(!ha_contact_member(&reach->contact, member, &own, HA_CONTACT_ONE_US, HA_FAULT_IGNORED) ||
-			 (own.pg.blocks & HA_BLOCKS_UNPROVEN) || own.lockout_left_us > 0))
+			 (own.pg.blocks & HA_BLOCK_UNPROVEN) || own.lockout_left_us > 0))
 			return false;
 	}
 	return true;

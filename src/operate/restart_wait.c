@@ -109,7 +109,7 @@ static bool
 is_back(const HaStatus *leader, const HaMember *member, const HaStatus *own)
 {
 	HaMemberRow row = ha_members_row(leader, member);
-	bool streams = own->joined_term == leader->term && !(own->pg.blocks & HA_BLOCK_UNCONNECTED);
+	bool streams = own->joined_term == leader->term && !(own->pg.blocks & HA_BLOCK_UNPROVEN);
 
 	if (own->pg.state != HA_PG_STANDBY || own->role != HA_ROLE_FOLLOWER)
 		return false;

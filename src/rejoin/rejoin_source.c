@@ -92,7 +92,7 @@ last_leader_returns_us(HaRejoin *r)
 
 	if (last == NULL || last->id == r->store.hard.id || ha_process_interrupted() ||
 		!ha_contact_member(&r->contact, last, &now, ASK_AGAIN_US, HA_FAULT_IGNORED) || now.pg.state != HA_PG_STANDBY ||
-		(now.pg.blocks & ~(uint32_t) HA_BLOCKS_UNPROVEN) != 0)
+		(now.pg.blocks & ~(uint32_t) HA_BLOCK_UNPROVEN) != 0)
 		return 0;
 	return now.election_timeout_ms * HA_US_PER_MS * 5 / 4;
 }

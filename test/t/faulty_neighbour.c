@@ -3,9 +3,12 @@
  *
  * Its planner hook counts plans, and crashes a background worker that plans a text with neighbour.crash_on in it. With
  * neighbour.scheduler it runs a worker that commits ten times a second. That worker has an empty MyProcPort, takes
- * SIGTERM with a flag of its own, and is never started again.
+ * SIGTERM with a flag of its own, and is never started again. While the data directory has a file "stuck", all planning
+ * hangs and cannot be cancelled, as in a wait for a lightweight lock.
  */
 #include "runtime/server/compat.h"
+
+#include <unistd.h>
 
 #include "access/xact.h"
 #include "executor/spi.h"
@@ -16,6 +19,8 @@
 #include "storage/ipc.h"
 #include "utils/guc.h"
 #include "utils/snapmgr.h"
+
+#define STUCK_POLL_US 200000
 
 PG_MODULE_MAGIC;
 PG_FUNCTION_INFO_V1(neighbour_plans);
@@ -34,6 +39,10 @@ static PlannedStmt *
 plan(HA_PLANNER_ARGS)
 {
 	plans++;
+	HOLD_INTERRUPTS();
+	while (access("stuck", F_OK) == 0)
+		pg_usleep(STUCK_POLL_US);
+	RESUME_INTERRUPTS();
 	if (MyBgworkerEntry != NULL && crash_on[0] != '\0' && text != NULL && strstr(text, crash_on) != NULL)
 		(void) raise(SIGSEGV);
 	return ha_planner_pass(previous != NULL ? previous : standard_planner);

@@ -483,9 +483,9 @@ ha_facts_describe(void *self, HaStatus *status)
 	/* For doctor. The leader is not told: such a member is about to take over. */
 	status->pg.blocks |= ha_demands_closed() && status->pg.state == HA_PG_STANDBY ? HA_BLOCK_CLOSED : 0;
 	if (status->pg.state == HA_PG_STANDBY && !(WalRcv->walRcvState == WALRCV_STREAMING && WalRcv->ready_to_display))
-		status->pg.blocks |= HA_BLOCK_UNCONNECTED;
+		status->pg.blocks |= HA_BLOCK_UNPROVEN;
 	if (status->pg.state == HA_PG_STANDBY && ha_clock_boot_us() < untried_until_us && EnableHotStandby)
-		status->pg.blocks |= HA_BLOCK_UNTRIED;
+		status->pg.blocks |= HA_BLOCK_UNPROVEN;
 	status->outdated_databases = pg_atomic_read_u32(&ha_cluster_shmem->outdated_databases);
 	status->pause_left_s = pg_atomic_read_u32(&ha_cluster_shmem->pause_left_s);
 	strlcpy(status->raised, ha_demands_raised(), sizeof(status->raised));

@@ -49,6 +49,10 @@ typedef struct HaClusterShmem
 	pg_atomic_uint32 client_admitted;
 	pg_atomic_uint32 client_rejected;
 
+	/* See hanging_statements.h. The maintenance worker clears both. */
+	pg_atomic_uint32 statement_ended;
+	pg_atomic_uint32 probe_runs;
+
 	/* The command that holds up a promotion, on_opening. */
 	pg_atomic_uint32 opening_limit_ms;	/* for how long it may; 0 = there is none. Written by the maintenance worker */
 	pg_atomic_uint64 opening_done_term; /* the last term for which it has ended. Written by the sender */

@@ -10,6 +10,7 @@
 
 #include "access/xact.h"
 #include "cluster/server/blocked_logins.h"
+#include "cluster/server/hanging_statements.h"
 #include "cluster/server/shmem.h"
 #include "common/clock.h"
 #include "pgtools/login.h"
@@ -77,6 +78,7 @@ ha_usability_install(void)
 	HA_HOOK_INSTALL(emit_log_hook, note_failed_login, prev_emit_log_hook);
 	RegisterXactCallback(note_successful_login, NULL);
 	ha_blocked_logins_install();
+	ha_hanging_statements_install();
 }
 
 /* ---- In the maintenance worker ---- */
@@ -179,6 +181,7 @@ ha_usability_check(void)
 
 		set_block(no_logins, true);
 		set_block(HA_BLOCKS_NO_LOGINS & ~no_logins, false);
+		set_block(HA_BLOCK_STATEMENTS_HANG, ha_hanging_statements_check(now_us));
 		set_block(HA_BLOCK_NOT_LISTENING, !ha_listening_check());
 		set_block(HA_BLOCK_DISK_FULL,
 				  volume_full("base", DATA_FREE_MIN_BYTES) || volume_full("pg_wal", wal_segment_size));

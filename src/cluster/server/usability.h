@@ -9,7 +9,7 @@
  * can fake the result, and a healthy server runs none. Timeouts and class 53 do not count: any role can use up
  * connections, locks or memory.
  *
- * It also publishes what blocked_logins.h and listening.h find.
+ * It also publishes what blocked_logins.h, hanging_statements.h and listening.h find.
  */
 #ifndef HA_CLUSTER_SERVER_USABILITY_H
 #define HA_CLUSTER_SERVER_USABILITY_H

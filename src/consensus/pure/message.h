@@ -84,16 +84,19 @@ typedef struct HaToken
 /* Of a leader: its pg_hba.conf lets no standby connect again. */
 #define HA_BLOCK_NO_FOLLOWERS 0x100000
 
-/* In a standby's own status only: what may still come to light after its start. */
-#define HA_BLOCK_UNCONNECTED 0x200000 /* its receiver is not connected at this moment; NO_WAL comes much later */
-#define HA_BLOCK_UNTRIED 0x400000	  /* the leader's logins have not been tried on it yet */
-#define HA_BLOCKS_UNPROVEN (HA_BLOCK_UNCONNECTED | HA_BLOCK_UNTRIED)
+/*
+ * In a standby's own status only: something may still come to light. Its receiver is not connected at this moment
+ * (NO_WAL comes much later), or the leader's logins have not been tried on it yet.
+ */
+#define HA_BLOCK_UNPROVEN 0x200000
 
 /* Clients can't use its server (cluster/server/usability.h). A leader switches over to a healthy standby. */
+#define HA_BLOCK_STATEMENTS_HANG 0x400000
 #define HA_BLOCK_LOGINS_FAIL 0x800000
 #define HA_BLOCK_DISK_FULL 0x1000000
 #define HA_BLOCK_NOT_LISTENING 0x20000000
-#define HA_BLOCKS_UNUSABLE (HA_BLOCK_LOGINS_FAIL | HA_BLOCK_DISK_FULL | HA_BLOCK_NOT_LISTENING)
+#define HA_BLOCKS_UNUSABLE \
+	(HA_BLOCK_STATEMENTS_HANG | HA_BLOCK_LOGINS_FAIL | HA_BLOCK_DISK_FULL | HA_BLOCK_NOT_LISTENING)
 
 /* No client gets in (cluster/server/blocked_logins.h). A leader stays: its sessions work, and the cause may follow. */
 #define HA_BLOCK_LOGINS_HANG 0x4000000

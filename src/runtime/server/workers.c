@@ -29,7 +29,7 @@ static const struct
 	bool permanent;
 	bool connects;	  /* so it starts only when the data is consistent */
 	bool only_member; /* a server without a cluster has none, or gives its work to the monitor */
-	bool unreserved;  /* it works for a person's command, which can fail for want of a place */
+	bool unreserved;  /* it takes a place that another one leaves free, and can fail for want of one */
 } kinds[HA_WORKER_KINDS] = {
 	[HA_WORKER_HA] = {"ha", "ha_worker_ha_main", .permanent = true, .only_member = true},
 	[HA_WORKER_MAINTENANCE] = {"maintenance", "ha_worker_maintenance_main", .permanent = true, .only_member = true},
@@ -44,6 +44,7 @@ static const struct
 	[HA_WORKER_JOB] = {"monitor job", "ha_worker_job_main", .connects = true},
 	[HA_WORKER_VISIT] = {"visit", "ha_worker_visit_main", .connects = true, .unreserved = true},
 	[HA_WORKER_UPGRADE] = {"upgrade", "ha_extension_update_main", .connects = true, .unreserved = true},
+	[HA_WORKER_PROBE] = {"probe", "ha_worker_probe_main", .connects = true, .unreserved = true},
 };
 
 static BackgroundWorker

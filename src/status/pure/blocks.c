@@ -101,6 +101,13 @@ static const Block table[] = {
 	 {"see its server log for the error; if shared memory is missing, set RemoveIPC=no in logind.conf and restart "
 	  "PostgreSQL",
 	  "错误见其日志；如果缺少共享内存，请在 logind.conf 中设置 RemoveIPC=no 并重启 PostgreSQL"}},
+	{HA_BLOCK_STATEMENTS_HANG,
+	 "statements_hang",
+	 {"every statement hangs", "所有语句都卡住了"},
+	 {"take a stack trace of its process \"pg_haops probe\", which shows the extension or the disk that holds it; then "
+	  "restart PostgreSQL with pg_ctl restart -m immediate",
+	  "抓取其 \"pg_haops probe\" 进程的调用栈，找出卡住它的扩展或磁盘；然后用 pg_ctl restart -m immediate 重启 "
+	  "PostgreSQL"}},
 	{HA_BLOCK_LOGINS_HANG,
 	 "logins_hang",
 	 {"new logins hang", "新的登录被卡住"},

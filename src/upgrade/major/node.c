@@ -143,7 +143,7 @@ bool
 ha_major_is_way_back(const HaConfig *config, const HaStatus *member)
 {
 	return member->pg.state == HA_PG_STANDBY && ha_config_may_succeed(config, member->id) &&
-		(member->pg.blocks & ~(uint32_t) (HA_BLOCKS_GOING_BACK | HA_BLOCKS_UNPROVEN)) == 0 &&
+		(member->pg.blocks & ~(uint32_t) (HA_BLOCKS_GOING_BACK | HA_BLOCK_UNPROVEN)) == 0 &&
 		ha_generation_is_way_back(config, &member->history, member->position.lsn);
 }
 
