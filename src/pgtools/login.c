@@ -305,14 +305,24 @@ ha_login_environment(const HaKey *key, char variable[HA_LOGIN_ENVIRONMENT_SIZE])
 }
 
 bool
-ha_login_sql(const char *role, const char *password, char *sql, size_t size)
+ha_login_password_sql(const char *role, const char *verifier, char *sql, size_t size)
 {
-	const char *quote = password[0] != '\0' ? "'" : ""; /* passwordcheck refuses an empty one */
+	int length = snprintf(sql, size,
+						  "UPDATE pg_catalog.pg_authid SET rolpassword = nullif('%s', ''), rolvaliduntil = 'infinity'"
+						  " WHERE rolname = '%s';\n\n",
+						  verifier, role);
+
+	return length > 0 && (size_t) length < size;
+}
+
+bool
+ha_login_sql(const char *role, const char *verifier, char *sql, size_t size)
+{
 	int length = snprintf(sql, size,
 						  "DO $$ BEGIN IF NOT EXISTS (SELECT FROM pg_catalog.pg_roles WHERE rolname = '%s')"
 						  " THEN CREATE ROLE %s; END IF; END $$;\n\n"
 						  "ALTER ROLE %s WITH LOGIN REPLICATION INHERIT NOSUPERUSER NOCREATEDB NOCREATEROLE"
-						  " NOBYPASSRLS CONNECTION LIMIT -1 PASSWORD %s%s%s VALID UNTIL 'infinity';\n\n"
+						  " NOBYPASSRLS CONNECTION LIMIT -1;\n\n"
 						  "ALTER ROLE %s RESET ALL;\n\n"
 						  "GRANT pg_monitor, pg_checkpoint TO %s;\n\n"
 						  "GRANT CONNECT ON DATABASE " HA_LOGIN_DATABASE " TO %s;\n\n"
@@ -320,8 +330,8 @@ ha_login_sql(const char *role, const char *password, char *sql, size_t size)
 						  "GRANT EXECUTE ON FUNCTION pg_catalog.pg_ls_dir(text, boolean, boolean),"
 						  " pg_catalog.pg_stat_file(text, boolean), pg_catalog.pg_read_binary_file(text),"
 						  " pg_catalog.pg_read_binary_file(text, bigint, bigint, boolean) TO %s;\n\n",
-						  role, role, role, quote, password[0] != '\0' ? password : "NULL", quote, role, role, role,
-						  role, role);
+						  role, role, role, role, role, role, role, role);
 
-	return length > 0 && (size_t) length < size;
+	return length > 0 && (size_t) length < size &&
+		ha_login_password_sql(role, verifier, sql + length, size - (size_t) length);
 }

@@ -113,8 +113,14 @@ extern bool ha_login_environment(const HaKey *key, char variable[HA_LOGIN_ENVIRO
 
 /*
  * SQL that makes the role, or brings an existing one in line, with what replication and pg_rewind need; statements end
- * with an empty line (postgres --single -j). `password`: what PostgreSQL keeps of it, never itself. To be wiped.
+ * with an empty line (postgres --single -j). `verifier`: what PostgreSQL keeps of a password. To be wiped.
  */
-extern bool ha_login_sql(const char *role, const char *password, char *sql, size_t size);
+extern bool ha_login_sql(const char *role, const char *verifier, char *sql, size_t size);
+
+/*
+ * This SQL sets only the password, or with an empty verifier removes it. It writes the catalog, because a site's policy
+ * is for the passwords that people choose: it would refuse a verifier, or let a password of 256 random bits expire.
+ */
+[[nodiscard]] extern bool ha_login_password_sql(const char *role, const char *verifier, char *sql, size_t size);
 
 #endif

@@ -223,7 +223,8 @@ ha_setup_drop_roles(const HaLocal *local, HaFault *fault)
 		local,
 		"DO $$ DECLARE r name; BEGIN FOR r IN SELECT rolname FROM pg_roles WHERE rolname IN ('" HA_LOGIN_ROLE
 		"', '" HA_LOGIN_ROLE_2 "', '" HA_LOGIN_BACKUP "') LOOP"
-		" EXECUTE format('ALTER ROLE %I NOLOGIN NOREPLICATION PASSWORD NULL', r);"
+		" EXECUTE format('ALTER ROLE %I NOLOGIN NOREPLICATION', r);"
+		" UPDATE pg_authid SET rolpassword = NULL WHERE rolname = r;"
 		" EXECUTE format('REVOKE pg_monitor, pg_checkpoint FROM %I', r);"
 		" BEGIN SET LOCAL exit_on_error = off; EXECUTE format('DROP OWNED BY %I', r);"
 		" BEGIN EXECUTE format('DROP ROLE %I', r); EXCEPTION WHEN OTHERS THEN NULL; END;"

@@ -4,13 +4,15 @@
  * Its planner hook counts plans, and crashes a background worker that plans a text with neighbour.crash_on in it. With
  * neighbour.scheduler it runs a worker that commits ten times a second. That worker has an empty MyProcPort, takes
  * SIGTERM with a flag of its own, and is never started again. While the data directory has a file "stuck", all planning
- * hangs and cannot be cancelled, as in a wait for a lightweight lock.
+ * hangs and cannot be cancelled, as in a wait for a lightweight lock. Like credcheck, it refuses a password that is not
+ * given in plain text, if neighbour.policy is on.
  */
 #include "runtime/server/compat.h"
 
 #include <unistd.h>
 
 #include "access/xact.h"
+#include "commands/user.h"
 #include "executor/spi.h"
 #include "fmgr.h"
 #include "libpq/libpq-be.h"
@@ -32,6 +34,7 @@ extern PGDLLEXPORT void neighbour_main(Datum arg);
 static planner_hook_type previous;
 static char *crash_on;
 static bool has_scheduler;
+static bool has_policy;
 static int32 plans;
 static volatile sig_atomic_t terminated;
 
@@ -46,6 +49,13 @@ plan(HA_PLANNER_ARGS)
 	if (MyBgworkerEntry != NULL && crash_on[0] != '\0' && text != NULL && strstr(text, crash_on) != NULL)
 		(void) raise(SIGSEGV);
 	return ha_planner_pass(previous != NULL ? previous : standard_planner);
+}
+
+static void
+check_password(const char *, const char *, PasswordType type, Datum, bool)
+{
+	if (has_policy && type != PASSWORD_TYPE_PLAINTEXT)
+		elog(ERROR, "password type is not a plain text");
 }
 
 Datum
@@ -106,6 +116,8 @@ _PG_init(void)
 
 	DefineCustomStringVariable("neighbour.crash_on", "", NULL, &crash_on, "", PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("neighbour.scheduler", "", NULL, &has_scheduler, false, PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomBoolVariable("neighbour.policy", "", NULL, &has_policy, false, PGC_SIGHUP, 0, NULL, NULL, NULL);
+	check_password_hook = check_password;
 	if (process_shared_preload_libraries_in_progress && has_scheduler)
 		RegisterBackgroundWorker(&worker);
 	previous = planner_hook;

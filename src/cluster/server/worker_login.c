@@ -66,6 +66,16 @@ make_secret(const char *password)
 	return ha_scram_build_secret((void *) salt, sizeof(salt), ITERATIONS, password, &why);
 }
 
+static void
+set_password(const char *role, const char *verifier)
+{
+	char sql[SQL_MAX];
+
+	if (!ha_login_password_sql(role, verifier, sql, sizeof(sql)))
+		elog(ERROR, "pg_haops: the statements for the role %s are too long", role);
+	run(sql);
+}
+
 /* Is this the role's password, as we keep it, and has it not expired? */
 static bool
 is_password(const char *role, const char *password)
@@ -106,11 +116,14 @@ let_in(const char *role, const HaKey *key)
 		char *secret = make_secret(password);
 
 		if (granted)
-			snprintf(sql, sizeof(sql), "ALTER ROLE %s LOGIN REPLICATION PASSWORD '%s' VALID UNTIL 'infinity'", role,
-					 secret);
-		else if (!ha_login_sql(role, secret, sql, sizeof(sql)))
+		{
+			run(psprintf("ALTER ROLE %s LOGIN REPLICATION", role));
+			set_password(role, secret);
+		}
+		else if (ha_login_sql(role, secret, sql, sizeof(sql)))
+			run(sql);
+		else
 			elog(ERROR, "pg_haops: the statements for the role %s are too long", role);
-		run(sql);
 		ereport(LOG,
 				(errmsg("pg_haops: updated role %s with the required privileges and the password derived from the "
 						"cluster's key",
@@ -151,10 +164,11 @@ let_backup_server_in(const HaKeyring *ring)
 		run("GRANT pg_monitor, pg_checkpoint TO " HA_LOGIN_BACKUP "; GRANT CONNECT ON DATABASE " HA_LOGIN_DATABASE
 			" TO " HA_LOGIN_BACKUP);
 	if (!holds(rights, HA_LOGIN_BACKUP) || !is_password(HA_LOGIN_BACKUP, password))
-		run(psprintf("ALTER ROLE " HA_LOGIN_BACKUP " LOGIN REPLICATION INHERIT NOSUPERUSER NOCREATEDB NOCREATEROLE"
-					 " NOBYPASSRLS CONNECTION LIMIT -1 PASSWORD '%s' VALID UNTIL 'infinity';"
-					 " ALTER ROLE " HA_LOGIN_BACKUP " RESET ALL",
-					 make_secret(password)));
+	{
+		run("ALTER ROLE " HA_LOGIN_BACKUP " LOGIN REPLICATION INHERIT NOSUPERUSER NOCREATEDB NOCREATEROLE"
+			" NOBYPASSRLS CONNECTION LIMIT -1; ALTER ROLE " HA_LOGIN_BACKUP " RESET ALL");
+		set_password(HA_LOGIN_BACKUP, make_secret(password));
+	}
 	ha_mac_wipe(password, sizeof(password));
 	give_backup_functions();
 }
@@ -200,7 +214,10 @@ change_roles(const HaKeyring *ring)
 		if (key != NULL)
 			let_in(roles[i], key);
 		else if (holds("rolcanlogin", roles[i]))
-			run(psprintf("ALTER ROLE %s NOLOGIN PASSWORD NULL", roles[i]));
+		{
+			run(psprintf("ALTER ROLE %s NOLOGIN", roles[i]));
+			set_password(roles[i], "");
+		}
 	}
 }
 
