@@ -165,6 +165,10 @@ static const HaCode codes[] = {
 	{43002, HA_VERDICT_BROKEN, "the address is not a robot's webhook URL"},
 	{43004, HA_VERDICT_BROKEN, "the address is not a robot's webhook URL"},
 	{400105, HA_VERDICT_PLAIN, "the robot does not support this message type"},
+	{430101, HA_VERDICT_PLAIN, "the robot objects to a link in the message"},
+	{430102, HA_VERDICT_PLAIN, "the robot objects to the content of the message"},
+	{430103, HA_VERDICT_PLAIN, "the robot objects to the content of the message"},
+	{430104, HA_VERDICT_PLAIN, "the robot objects to the content of the message"},
 };
 
 /* One code for three refusals; only the words tell them apart. */

@@ -165,10 +165,14 @@ ha_feishu_layout(HaLayout *layout)
 /* The codes that mean something to us; any other but 0 is a refusal without a known reason. */
 static const HaCode codes[] = {
 	{0, HA_VERDICT_DELIVERED, "taken"},
+	{2200, HA_VERDICT_RETRY, "the robot is busy"},
 	{9499, HA_VERDICT_PLAIN, "the robot could not parse the message"},
 	{11232, HA_VERDICT_THROTTLE, "the robot's rate limit is reached"},
+	{11233, HA_VERDICT_THROTTLE, "the robot's rate limit is reached"},
 	{11246, HA_VERDICT_PLAIN, "the robot refuses the card"},
+	{11247, HA_VERDICT_THROTTLE, "the robot's rate limit is reached"},
 	{19001, HA_VERDICT_BROKEN, "the robot's address is wrong or was removed"},
+	{19006, HA_VERDICT_RETRY, "the robot is busy"},
 	{19021, HA_VERDICT_BROKEN, "the signature does not match: wrong secret, or clocks that differ by an hour"},
 	{19022, HA_VERDICT_BROKEN, "the robot does not accept this machine's address"},
 	{19024, HA_VERDICT_BROKEN, "the robot requires a keyword: set keyword = ... in the channel's file"},

@@ -24,7 +24,8 @@ AS $$
 		('error', 'undefined_object', '" does not exist'),
 		('error', 'no_connection', 'too many clients'),
 		('error', 'too_many_rows', '^only the first '),
-		('refusal', 'channel', '[^0-9](130101|410100|45009|11232)[^0-9]'), -- a robot's rate limit, behind a relay
+		-- These are a robot's rate limits and internal errors, which a relay has passed on.
+		('refusal', 'channel', '[^0-9](130101|410100|45009|1123[23]|11247|19006)[^0-9]'),
 		('refusal', 'channel',
 			'^[^:]*(address|signature|clock|keyword|login|robot was|dissolved|HTTP (3..|40[145]|410))'),
 		('refusal', 'content', ''),

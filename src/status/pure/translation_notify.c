@@ -39,6 +39,8 @@ const HaTranslation ha_translations_notify[] = {
 	{"the robot was removed", "机器人已被移除"},
 	{"the robot's group was dissolved", "机器人所在的群已解散"},
 	{"the robot could not parse the message", "机器人无法解析消息"},
+	{"the robot objects to a link in the message", "机器人认为消息含有不安全的链接"},
+	{"the robot objects to the content of the message", "机器人认为消息含有不合适的内容"},
 	{"the robot refuses the card", "机器人拒绝了消息卡片"},
 	{"the robot does not support this message type", "机器人不支持此消息类型"},
 	{"the message is too large for the robot", "消息大小超过机器人的限制"},

@@ -228,6 +228,9 @@ test_codes(void **state)
 	judges("{\"code\":9499,\"msg\":\"Bad Request\"}", 400, HA_VERDICT_PLAIN);
 	judges("{\"code\":9499,\"msg\":\"too many request\"}", 400, HA_VERDICT_THROTTLE);
 	judges("{\"code\":0}", 400, HA_VERDICT_BROKEN);
+	judges("{\"code\":11233}", 200, HA_VERDICT_THROTTLE);
+	judges("{\"code\":11247}", 200, HA_VERDICT_THROTTLE);
+	judges("{\"code\":19006,\"msg\":\"internal error\"}", 200, HA_VERDICT_RETRY);
 	judges("{\"code\":19001}", 200, HA_VERDICT_BROKEN);
 	judges("{\"code\":19021,\"msg\":\"DETAIL\"}", 200, HA_VERDICT_BROKEN);
 	judges("{\"code\":19022}", 200, HA_VERDICT_BROKEN);

@@ -313,6 +313,8 @@ test_answers(void **state)
 		for (HaChannelType type = HA_CHANNEL_FEISHU; type <= HA_CHANNEL_SLACK; type++)
 			judges(type, 200, none[i], HA_VERDICT_RETRY, "not that of");
 	judges(HA_CHANNEL_DINGTALK, 200, "{\"errcode\":0,\"errmsg\":\"ok\"}", HA_VERDICT_DELIVERED, "taken");
+	judges(HA_CHANNEL_DINGTALK, 200, "{\"errcode\":430101}", HA_VERDICT_PLAIN, "a link");
+	judges(HA_CHANNEL_DINGTALK, 200, "{\"errcode\":430104}", HA_VERDICT_PLAIN, "the content");
 	judges(HA_CHANNEL_DINGTALK, 200, "{\"errcode\":130101,\"errmsg\":\"x\"}", HA_VERDICT_THROTTLE, "ten minutes");
 	judges(HA_CHANNEL_DINGTALK, 200, "{\"errcode\":999,\"errmsg\":\"send too fast, exceed 20 times per minute\"}",
 		   HA_VERDICT_THROTTLE, "ten minutes");
