@@ -134,6 +134,15 @@ ha_backup_write_note(const HaRepository *repository, const HaBackup *backup, HaF
 	return ok;
 }
 
+bool
+ha_backup_write_verdict(const HaRepository *repository, const HaBackup *backup, HaFault *fault)
+{
+	if (ha_backup_write_note(repository, backup, fault))
+		return true;
+	return ha_fault_prefix(fault, "backup %s is %s, but that could not be recorded: ", backup->id,
+						   state_names[backup->state]);
+}
+
 static void
 read_note(const HaRepository *repository, HaBackup *backup)
 {

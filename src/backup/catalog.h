@@ -105,6 +105,10 @@ extern bool ha_backup_note_discarded(const HaRepository *repository, const HaBac
 
 extern bool ha_backup_write_note(const HaRepository *repository, const HaBackup *backup, HaFault *fault);
 
+/* This writes the note after a check, and its fault names what the check has found. */
+[[nodiscard]] extern bool
+ha_backup_write_verdict(const HaRepository *repository, const HaBackup *backup, HaFault *fault);
+
 /* From now on windows end where this segment can't be read. */
 extern void ha_catalog_note_damage(const HaRepository *repository, HaLsn segment);
 

@@ -2,6 +2,7 @@
  * restore_pgbackrest.c: of restore.h, copies a backup out of a pgBackRest stanza.
  */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "backup/pgbackrest/command.h"
 #include "backup/pgbackrest/scratch.h"
@@ -62,6 +63,11 @@ run_restore(const void *self, HaFault *fault)
 												"--reset-archive-mode",
 												more[1] == NULL ? "--reset-tablespace-map" : NULL};
 
+	/*
+	 * From 2.60 on, one page that was damaged on the source would end the restore of all others. Earlier versions ignore
+	 * this variable, but would refuse the option. The plan has warned of such pages.
+	 */
+	setenv("PGBACKREST_CHECKSUM_PAGE_ERROR", "n", 1);
 	for (int count = 0; *more != NULL && count < ARGUMENTS_MAX; count++)
 		arguments[count] = arguments[count] != NULL ? arguments[count] : *more++;
 	ok = ok &&
@@ -98,6 +104,7 @@ ha_pgbackrest_restore(HaRestore *restore, HaFault *fault)
 	HaBackup backup = *restore->plan->backup;
 	HaUs began_us = ha_clock_now().mono_us;
 	bool ok = copy_with_progress(restore, fault);
+	HaFault unstored;
 
 	restore->copy_us = ha_clock_now().mono_us - began_us;
 	if (!ok && !fault->lasting)
@@ -105,7 +112,8 @@ ha_pgbackrest_restore(HaRestore *restore, HaFault *fault)
 	backup.state = ok ? HA_BACKUP_GOOD : HA_BACKUP_DAMAGED;
 	backup.checked_us = ha_clock_wall_us();
 	snprintf(backup.reason, sizeof(backup.reason), "%s", ok ? "" : fault->text);
-	(void) ha_backup_write_note(repository, &backup, HA_FAULT_IGNORED);
+	if (!ha_backup_write_verdict(repository, &backup, &unstored) && !ok)
+		ha_repository_say(repository, "warning: %s", unstored.text);
 	restore->plan->damaged = ok ? NULL : restore->plan->backup;
 	return ok ? drop_recovery_settings(restore, fault) :
 				ha_fault_lasting(fault, NULL, "backup %s is damaged: %s", backup.id, backup.reason);

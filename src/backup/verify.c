@@ -100,8 +100,9 @@ ha_verify_end(const HaRepository *repository, const char *folder, HaTask *task, 
 	return check_auto_conf(repository, folder, fault) && check_own_wal(repository, folder, fault);
 }
 
-bool
-ha_verify_end_noted(const HaRepository *repository, const HaBackup *backup, HaTask *task, HaFault *fault)
+/* `unstored` gets the reason why a verdict could not be stored. */
+static bool
+conclude(const HaRepository *repository, const HaBackup *backup, HaTask *task, HaFault *unstored, HaFault *fault)
 {
 	bool ok = ha_verify_end(repository, backup->id, task, fault);
 	HaBackup noted = *backup;
@@ -111,8 +112,19 @@ ha_verify_end_noted(const HaRepository *repository, const HaBackup *backup, HaTa
 	noted.state = ok ? HA_BACKUP_GOOD : HA_BACKUP_DAMAGED;
 	noted.checked_us = ha_clock_wall_us();
 	snprintf(noted.reason, sizeof(noted.reason), "%s", ok ? "" : fault->text);
-	ha_backup_write_note(repository, &noted, HA_FAULT_IGNORED);
+	(void) ha_backup_write_verdict(repository, &noted, unstored);
 	return ok || ha_fault_lasting(fault, NULL, "backup %s is damaged: %s", backup->id, noted.reason);
+}
+
+bool
+ha_verify_end_noted(const HaRepository *repository, const HaBackup *backup, HaTask *task, HaFault *fault)
+{
+	HaFault unstored = {.text = ""};
+	bool ok = conclude(repository, backup, task, &unstored, fault);
+
+	if (!ok && unstored.text[0] != '\0')
+		ha_repository_say(repository, "warning: %s", unstored.text);
+	return ok;
 }
 
 bool
@@ -122,4 +134,19 @@ ha_verify(const HaRepository *repository, const HaBackup *backup, HaFault *fault
 
 	ha_verify_begin(repository, backup->id, &task);
 	return ha_verify_end_noted(repository, backup, &task, fault);
+}
+
+bool
+ha_verify_and_store(const HaRepository *repository, const HaBackup *backup, HaFault *fault)
+{
+	HaFault unstored = {.text = ""};
+	HaTask task;
+	bool ok;
+
+	ha_verify_begin(repository, backup->id, &task);
+	ok = conclude(repository, backup, &task, &unstored, fault);
+	if (unstored.text[0] == '\0')
+		return ok;
+	*fault = unstored;
+	return false;
 }

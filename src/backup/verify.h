@@ -16,10 +16,13 @@ extern void ha_verify_begin(const HaRepository *repository, const char *folder, 
 /* Waits for it, and compares the system identifier. A lasting fault names what is damaged; any other says nothing. */
 extern bool ha_verify_end(const HaRepository *repository, const char *folder, HaTask *task, HaFault *fault);
 
-/* The same for a backup of the catalog; what was found is noted, if that can be done. */
+/* The same for a backup of the catalog; what was found is noted. A restore may have a read-only repository. */
 extern bool ha_verify_end_noted(const HaRepository *repository, const HaBackup *backup, HaTask *task, HaFault *fault);
 
 /* Begins and ends that. */
 extern bool ha_verify(const HaRepository *repository, const HaBackup *backup, HaFault *fault);
+
+/* This is for a check whose purpose is its verdict, and so also fails if that cannot be stored. */
+[[nodiscard]] extern bool ha_verify_and_store(const HaRepository *repository, const HaBackup *backup, HaFault *fault);
 
 #endif

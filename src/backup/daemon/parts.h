@@ -61,6 +61,7 @@ typedef struct HaBackupBoard
 	/* By the scheduler */
 	int64_t next_backup_us;
 	int64_t next_drill_us;
+	bool forbids_expiry; /* The next backup may be worse than one that pgBackRest would expire for it. */
 
 	atomic_uint changes; /* goes up when something is worth a report */
 } HaBackupBoard;

@@ -52,13 +52,16 @@ may_continue(void *self)
 bool
 ha_backup_run_pgbackrest(const HaBackupServer *server, const HaRepository *repository, bool incremental, HaFault *fault)
 {
-	const char *arguments[] = {"backup", incremental ? "--type=incr" : "--type=full", NULL, NULL};
+	const char *arguments[] = {"backup", incremental ? "--type=incr" : "--type=full", NULL, NULL, NULL};
+	int count = 2;
 	StandbyWatch watch = {.server = server, .until_us = ha_clock_now().mono_us + PATIENCE_US};
 	HaPgTarget leader = ha_backup_target(server, server->board->leader, HA_LOGIN_DATABASE);
 
 	if (!ha_pgconn_value(leader, HA_SQL("SELECT pg_current_wal_flush_lsn()"), watch.start_lsn, sizeof(watch.start_lsn),
 						 HA_FAULT_IGNORED))
 		watch.start_lsn[0] = '\0';
+	if (server->board->forbids_expiry)
+		arguments[count++] = "--no-expire-auto";
 	ha_repository_say(repository, "running pgbackrest backup %s --repo=%d", arguments[1], repository->stanza.repo);
 	if (ha_pgbackrest_run_watched(repository, arguments, (HaPgbackrestWatcher){may_continue, &watch}, fault))
 		return true;
@@ -70,6 +73,6 @@ ha_backup_run_pgbackrest(const HaBackupServer *server, const HaRepository *repos
 	else
 		return false;
 	*fault = (HaFault){.text = ""};
-	arguments[2] = "--no-backup-standby";
+	arguments[count] = "--no-backup-standby";
 	return ha_pgbackrest_succeeds(repository, arguments, HA_PGBACKREST_COPY_US, fault);
 }

@@ -87,10 +87,7 @@ follows_leader(const Scheduler *s)
 	return s->catalog.listing == NULL || line->tli[line->count - 1] == s->server->board->leader_tli;
 }
 
-/*
- * With retention by count, each full backup makes an older one expire. So one that has not ended an urgency is repeated
- * only on schedule, or when a person asks.
- */
+/* Each full backup takes room, so one that has not ended an urgency is repeated only on schedule, or on request. */
 static int64_t
 full_due_us(Scheduler *s, const HaUrgency *urgent, const HaRemedy *remedy, int64_t now_us)
 {
@@ -238,7 +235,7 @@ tidy_up(Scheduler *s)
 			forget_check(s, *backup);
 		if (backup->state >= HA_BACKUP_FAILED && backup->state != HA_BACKUP_UNCHECKED)
 			continue;
-		if (backup->state == HA_BACKUP_UNCHECKED && !ha_verify(s->repository, backup, &fault))
+		if (backup->state == HA_BACKUP_UNCHECKED && !ha_verify_and_store(s->repository, backup, &fault))
 			ha_backup_complain(s->server, &s->said, &fault);
 		if (backup->state < HA_BACKUP_FAILED)
 		{
@@ -253,6 +250,18 @@ tidy_up(Scheduler *s)
 		return true;
 	}
 	return false;
+}
+
+/* Tells whether the newest backup has damaged pages, while an earlier one has none. */
+static bool
+has_lost_soundness(const HaCatalog *catalog)
+{
+	const HaBackup *newest = ha_catalog_newest(catalog, false);
+	bool has_sound_one = false;
+
+	for (int i = 0; i < catalog->count; i++)
+		has_sound_one |= ha_backup_is_usable(&catalog->backup[i]) && catalog->backup[i].bad_pages[0] == '\0';
+	return has_sound_one && newest != NULL && newest->bad_pages[0] != '\0';
 }
 
 static void
@@ -296,6 +305,7 @@ ha_backup_schedule(const HaBackupServer *server)
 			s.urgency = ha_backup_urgency(server, &s.catalog);
 			if (s.urgency == NULL)
 				ha_backup_forget_remedies(server, &s.catalog);
+			server->board->forbids_expiry = s.urgency != NULL || has_lost_soundness(&s.catalog);
 
 			/* Backups that follow each other without a pause must not keep the drills out. */
 			drilled = !drilled && drill(&s, now_us);

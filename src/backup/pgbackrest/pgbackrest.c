@@ -70,6 +70,7 @@ ha_pgbackrest_verify(const HaCatalog *catalog, HaFault *fault)
 	const char *const arguments[] = {"verify", "--output=text", "--log-level-file=off", NULL};
 	char *report = ha_pgbackrest_run(catalog->repository, arguments, HA_PGBACKREST_COPY_US, fault);
 	bool valid = !ha_foreign_says(report, HA_FOREIGN_PGBACKREST_INVALID);
+	bool is_stored = true;
 
 	if (report == NULL)
 		return false;
@@ -84,9 +85,11 @@ ha_pgbackrest_verify(const HaCatalog *catalog, HaFault *fault)
 		backup.checked_us = ha_clock_wall_us();
 		snprintf(backup.reason, sizeof(backup.reason), "%s",
 				 damaged ? "pgbackrest verify reports the backup as invalid" : "");
-		(void) ha_backup_write_note(catalog->repository, &backup, HA_FAULT_IGNORED);
+		is_stored &= ha_backup_write_verdict(catalog->repository, &backup, fault);
 	}
 	free(report);
+	if (!is_stored)
+		return false;
 	return valid ||
 		ha_fault_lasting(fault, "run pgbackrest verify --log-level-console=info to list the damaged files",
 						 "pgbackrest verify found damage");

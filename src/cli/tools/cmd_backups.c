@@ -247,7 +247,7 @@ verify_all(const HaCatalog *catalog, bool *well, HaFault *fault)
 	{
 		const HaBackup *backup = &catalog->backup[i];
 		HaLsn from = backup->end_lsn - backup->end_lsn % repository.segment_bytes;
-		bool ok = backup->state <= HA_BACKUP_FAILED || ha_verify(&repository, backup, fault);
+		bool ok = backup->state <= HA_BACKUP_FAILED || ha_verify_and_store(&repository, backup, fault);
 
 		if (ok && ha_backup_is_usable(backup) && from > scan.segment &&
 			ha_scan_run(&scan, from, fault) == HA_WAL_DAMAGED)

@@ -181,8 +181,8 @@ refuse(const HaNodeCheck *check, const char *kind, const char *name, const char 
 						detail);
 	if (strcmp(kind, "setting") == 0)
 		return ha_fault(fault, "reset it with ALTER DATABASE, ALTER ROLE or ALTER FUNCTION",
-						"PostgreSQL %d does not have the setting \"%s\", which is set in database \"%s\"", check->major,
-						name, place);
+						"PostgreSQL %d refuses the setting \"%s\", which is set in database \"%s\": %s", check->major,
+						name, place, detail);
 	return ha_fault(fault, "correct that line", "PostgreSQL %d refuses line %s of \"%s\": %s", check->major, name,
 					place, detail);
 }

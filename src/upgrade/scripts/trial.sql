@@ -16,7 +16,10 @@ CREATE TEMP TABLE problem AS
 	pg_temp.error_of(CASE kind WHEN 'library' THEN format('LOAD %L', name) ELSE
 	format('ALTER TABLE sample ALTER c SET (%I = %L)', split_part(name, '=', 1), split_part(name, '=', 2)) END)
 	detail WHERE detail IS NOT NULL
-	UNION ALL SELECT 3, *, '' FROM need WHERE kind = 'setting' AND current_setting(name, true) IS NULL
+	UNION ALL SELECT 3, kind, setting, place, detail FROM (SELECT kind, name, min(place) FROM need
+	WHERE kind = 'setting' GROUP BY 1, 2) n (kind, line, place), split_part(line, '=', 1) setting,
+	pg_temp.error_of(format('ALTER DATABASE template0 SET %I = %L', setting, substr(line, length(setting) + 2)))
+	detail WHERE detail IS NOT NULL
 	UNION ALL SELECT 4, 'rule', coalesce(line_number::text, ''),
 	coalesce(to_jsonb(r) ->> 'file_name', current_setting('hba_file')), coalesce(error, 'invalid line')
 	FROM pg_hba_file_rules r WHERE type IS NULL;

@@ -95,6 +95,11 @@ subtest 'the nodes' => sub
 	refused('on n2: not enough disk space', 'no room for a second copy');
 	unlink "$n2/base/large";
 
+	$cluster->sql('n1', q{CREATE ROLE tuned; ALTER ROLE tuned SET work_mem = '1MB';
+		UPDATE pg_db_role_setting SET setconfig = '{work_mem=1}' WHERE setrole = 'tuned'::regrole});
+	refused('refuses the setting "work_mem"', 'a value that the new version does not take');
+	$cluster->sql('n1', 'DROP ROLE tuned');
+
 	$cluster->sql('n1', q{ALTER DATABASE template1 SET session_preload_libraries = 'missing'});
 	refused('as the bootstrap superuser "postgres"', 'a failing login');
 	$cluster->sql('n1', 'ALTER DATABASE template1 RESET ALL');
