@@ -5,7 +5,6 @@
 
 #include "alerts/server/part.h"
 
-#include <unistd.h>
 
 #include "access/xact.h"
 #include "common/clock.h"
@@ -20,6 +19,7 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
+#include "runtime/server/server_name.h"
 
 #define LOAD_US (5000 * HA_US_PER_MS) /* the rules are compared again after this time */
 
@@ -51,16 +51,12 @@ ha_alert_part(HaStatus *status)
 const char *
 ha_alert_node(const HaStatus *status)
 {
-	static char host[256];
-
 	for (uint32 i = 0; i < status->config.member_count; i++)
 	{
 		if (status->config.member[i].id == status->id)
 			return status->config.member[i].name;
 	}
-	if (host[0] == '\0' && gethostname(host, sizeof(host) - 1) == 0)
-		host[Min(strcspn(host, "."), HA_NAME_SIZE - 1)] = '\0';
-	return cluster_name[0] != '\0' ? cluster_name : host[0] != '\0' ? host : "localhost";
+	return ha_server_name();
 }
 
 const HaMember *

@@ -29,6 +29,7 @@
 #include "storage/pmsignal.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
+#include "runtime/server/server_name.h"
 
 /* Longest time between two turns; changes set the latch. */
 #define REST_MS 1000
@@ -70,11 +71,9 @@ on_sigquit(SIGNAL_ARGS)
 static const char *
 cluster_text(void)
 {
-	static char host[HA_NAME_SIZE];
-
-	if (!ha_preflight_member && cluster_name[0] == '\0' && host[0] == '\0')
-		(void) gethostname(host, sizeof(host) - 1);
-	return cluster_name[0] != '\0' ? cluster_name : host;
+	if (ha_preflight_member)
+		return cluster_name;
+	return ha_server_name();
 }
 
 /* One turn; returns the milliseconds until the next one at the latest. */
