@@ -9,6 +9,8 @@
 #include "backup/verify.h"
 #include "common/moment.h"
 #include "pgtools/pure/saved_config.h"
+#include "common/typed_time.h"
+#include "common/clock.h"
 
 #define SEE_WINDOWS "run pg_haops backups to see what can be restored"
 #define DISORDER_US (2 * HA_SECOND_US) /* a commit reads the clock before it writes its record */
@@ -30,16 +32,14 @@ typedef struct Walk
 bool
 ha_target_parse(const char *text, HaTarget *target, HaFault *fault)
 {
-	size_t digits = strspn(text, " 0123456789");
-
 	*target = (HaTarget){.kind = HA_TARGET_NAME, .text = text};
 	if (strcmp(text, "latest") == 0)
 		target->kind = HA_TARGET_LATEST;
 	else if (ha_pgdata_lsn(text, &target->lsn))
 		target->kind = HA_TARGET_LSN;
-	else if (digits > 0 && strspn(text + digits, "-:/") > 0 && strchr(text, ':') != NULL)
+	else if (ha_typed_time_is_meant(text))
 		target->kind = HA_TARGET_TIME;
-	return target->kind != HA_TARGET_TIME || ha_moment_parse(text, &target->wall_us, fault);
+	return target->kind != HA_TARGET_TIME || ha_typed_time_past(text, ha_clock_wall_us(), &target->wall_us, fault);
 }
 
 /* The record has no time, so it counts up to the first commit after a target time. */

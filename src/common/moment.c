@@ -7,7 +7,6 @@
 #include <strings.h>
 #include <time.h>
 
-#include "common/clock.h"
 #include "common/files.h"
 #include "common/moment.h"
 #include "common/path.h"
@@ -139,19 +138,28 @@ parse(const char *text, bool zone_names, int64_t *wall_us, HaFault *fault)
 	return true;
 }
 
-/* A time without a date is the last moment at which the clock showed it. Another zone may be a day ahead. */
+HaPath
+ha_moment_narrow(const char *text)
+{
+	static const char *const wide[][2] = {{"：", ":"}, {"－", "-"}, {"／", "/"}, {"＋", "+"}, {"　", " "}};
+	HaPath narrow = ha_path("%s", text);
+
+	for (size_t i = 0; i < sizeof(wide) / sizeof(wide[0]); i++)
+	{
+		for (char *at; (at = strstr(narrow.text, wide[i][0])) != NULL;)
+		{
+			const char *rest = at + strlen(wide[i][0]);
+
+			at[0] = wide[i][1][0];
+			memmove(at + 1, rest, strlen(rest) + 1);
+		}
+	}
+	return narrow;
+}
+
 bool
 ha_moment_parse(const char *text, int64_t *wall_us, HaFault *fault)
 {
-	int64_t now_us = ha_clock_wall_us();
-
-	for (int days = 1; text[strspn(text, " 0123456789")] == ':' && days >= -2; days--)
-	{
-		HaWords day = ha_moment_text(now_us + days * 86400 * SECOND_US);
-
-		if (parse(ha_path("%.10s %s", day.text, text).text, true, wall_us, HA_FAULT_IGNORED) && *wall_us <= now_us)
-			return true;
-	}
 	return parse(text, true, wall_us, fault);
 }
 
@@ -208,7 +216,8 @@ ha_moment_parse_weekly(const char *text, int64_t now_us, int64_t *wall_us)
 {
 	time_t now = (time_t) (now_us / SECOND_US);
 	struct tm wanted = {0};
-	const char *rest = strptime(text, isdigit((unsigned char) text[0]) ? "%H:%M" : "%a %H:%M", &wanted);
+	HaPath narrow = ha_moment_narrow(text);
+	const char *rest = strptime(narrow.text, isdigit((unsigned char) text[0]) ? "%H:%M" : "%a %H:%M", &wanted);
 	struct tm today = {0};
 
 	localtime_r(&now, &today);

@@ -6,6 +6,7 @@
 
 #include "common/pure/types.h"
 #include "common/fault.h"
+#include "common/path.h"
 
 /* Returned by value, so that it can stand in the arguments of a format. */
 typedef struct HaWords
@@ -16,12 +17,14 @@ typedef struct HaWords
 /*
  * "2026-12-24 18:30", with seconds and their fraction if wanted, and with "Z", "UTC", "+08" or "+05:30". Without a zone
  * it is this machine's time, and refused when the clocks there showed it twice or never. The zone may also be a name
- * such as Asia/Shanghai, or the abbreviation that this machine's zone had then, as in the server's log. Without a date
- * it is the last such moment up to now.
+ * such as Asia/Shanghai, or the abbreviation that this machine's zone had then, as in the server's log.
  */
 extern bool ha_moment_parse(const char *text, int64_t *wall_us, HaFault *fault);
 
-/* The same without names of zones, for which the environment is changed: for a process with threads. */
+/* Replaces the full-width signs that a Chinese keyboard gives, as in 13：25. */
+extern HaPath ha_moment_narrow(const char *text);
+
+/* As ha_moment_parse(), but without names of zones, which change the environment: for threads. */
 extern bool ha_moment_parse_offset(const char *text, int64_t *wall_us, HaFault *fault);
 
 /* In this machine's zone, with the offset: to the second, and to the microsecond. PostgreSQL reads both. */

@@ -9,25 +9,15 @@
 #include "common/clock.h"
 #include "common/moment.h"
 #include "common/process.h"
+#include "common/typed_time.h"
 
-#define DAY_US (86400 * HA_SECOND_US)
 #define LATE_US (60 * HA_SECOND_US)
 #define POLL_US (100 * HA_US_PER_MS)
 
 bool
 ha_schedule_read(const char *text, int64_t *at_us, HaFault *fault)
 {
-	bool is_time_of_day = strlen(text) == strlen("02:00");
-
-	for (int day = 0; is_time_of_day && day < 2; day++)
-	{
-		HaWords when = ha_moment_text(ha_clock_wall_us() + day * DAY_US);
-
-		memcpy(when.text + strlen("2026-12-24 "), text, sizeof("02:00"));
-		if (ha_moment_parse(when.text, at_us, fault) && *at_us >= ha_clock_wall_us())
-			return true;
-	}
-	if (!ha_moment_parse(text, at_us, fault))
+	if (!ha_typed_time_future(text, ha_clock_wall_us(), at_us, fault))
 		return false;
 	if (*at_us < ha_clock_wall_us())
 		return ha_fault(fault, NULL, "%s is in the past", ha_moment_text(*at_us).text);

@@ -13,8 +13,7 @@ typedef struct HaReportPeriod
 } HaReportPeriod;
 
 /*
- * Takes what ha_moment_parse() takes, a date, "today" or "yesterday" with or without a time, "now", "2h" or "2h ago".
- * A time without a day is the latest one for `from`, and follows `from` for `to`. `to` NULL, or in the future, is now.
+ * Takes the times of common/typed_time.h. `to` NULL, or in the future, is now.
  */
 extern bool
 ha_report_period_parse(const char *from, const char *to, int64_t now_us, HaReportPeriod *period, HaFault *fault);

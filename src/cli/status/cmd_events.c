@@ -9,6 +9,7 @@
 #include "common/moment.h"
 #include "common/path.h"
 #include "status/pure/glossary.h"
+#include "common/typed_time.h"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .reports_silence = true};
 static const char *since;
@@ -58,16 +59,12 @@ ha_cmd_events(int argc, char **argv)
 {
 	HaFault fault = {.text = ""};
 	int64_t since_us = 0;
-	HaUs ago_us;
 	HaExit code;
 
 	if (!ha_command_read(&command, argc, argv, NULL, &code) ||
 		!ha_command_set_language(&command, language, json, &code))
 		return code;
-	if (since != NULL && strchr(since, ':') == NULL && ha_moment_parse_length(since, &ago_us))
-		since_us = ha_clock_wall_us() - ago_us;
-	else if (since != NULL && !ha_moment_parse(ha_path("%.40s 00:00", since).text, &since_us, &fault) &&
-			 !ha_moment_parse(since, &since_us, &fault))
+	if (since != NULL && !ha_typed_time_past(since, ha_clock_wall_us(), &since_us, &fault))
 		return ha_command_misuse(&command, "--since: %s", fault.text);
 	if (!ha_reach_open(&reach, &command, &code))
 		return code;

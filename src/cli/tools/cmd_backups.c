@@ -22,6 +22,7 @@
 #include "common/process.h"
 #include "cli/tools/stanza_options.h"
 #include "backup/pgbackrest/pgbackrest.h"
+#include "common/typed_time.h"
 
 #define DRILLS_SHOWN 5
 #define GAP_WAIT_US (10 * HA_SECOND_US)
@@ -360,6 +361,17 @@ tell_other_histories(const HaCatalog *catalog, const Listing *listing)
 	json_decref(rows);
 }
 
+[[nodiscard]] static bool
+read_period(int64_t *from_us, int64_t *until_us, HaFault *fault)
+{
+	int64_t now_us = ha_clock_wall_us();
+
+	if (given.commits[0] == '\0')
+		return given.until == NULL || ha_typed_time_past(given.until, now_us, until_us, fault);
+	return ha_typed_time_past(given.commits, now_us, from_us, fault) &&
+		(given.until == NULL || ha_typed_time_end(given.until, now_us, *from_us, until_us, fault));
+}
+
 static bool
 list_commits(const HaCatalog *catalog, HaFault *fault)
 {
@@ -369,8 +381,7 @@ list_commits(const HaCatalog *catalog, HaFault *fault)
 	bool is_name = given.table == NULL || ha_drop_search_parse_name(given.table, &listing.table, HA_FAULT_IGNORED);
 	bool ok;
 
-	if ((given.commits[0] != '\0' && !ha_moment_parse(given.commits, &listing.from_us, fault)) ||
-		(given.until != NULL && !ha_moment_parse(given.until, &listing.until_us, fault)))
+	if (!read_period(&listing.from_us, &listing.until_us, fault))
 		return false;
 	for (int i = 0; i < catalog->count; i++)
 	{
