@@ -1,7 +1,8 @@
 /*
  * member_restore.c: see member_restore.h.
  *
- * The work is done in a directory inside the target, so that each file comes to its place by a rename.
+ * The work is done in a directory inside the target, so that each file comes to its place by a rename. The built-in
+ * engine restores tablespaces into that directory too, so it may lie in the place of a large tablespace instead.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -16,6 +17,7 @@
 #include "backup/restore_remote.h"
 #include "common/files.h"
 #include "common/moment.h"
+#include "member/local.h"
 
 #define STANZA_PREFIX "pgbackrest:"
 #define TIMELINES_TRIED 3
@@ -50,6 +52,46 @@ move_entries(const char *from, const char *to, HaFault *fault)
 }
 
 static bool
+names_stanza(const char *from)
+{
+	return strncmp(from, STANZA_PREFIX, strlen(STANZA_PREFIX)) == 0 && from[strlen(STANZA_PREFIX)] != '/';
+}
+
+/* Returns the bytes of the leader's tablespaces that have places of their own. */
+static uint64_t
+bytes_apart(const HaClone *clone)
+{
+	uint64_t bytes = 0;
+
+	for (int i = 0; i < clone->tablespace_count; i++)
+	{
+		if (ha_clone_place(clone, i) != NULL)
+			bytes += clone->tablespace[i].bytes;
+	}
+	return bytes;
+}
+
+/* A tablespace that has most of the data is not moved again if the work is done on its volume. */
+static const char *
+choose_volume(const HaClone *clone)
+{
+	uint64_t all = 0;
+
+	for (int i = 0; i < clone->tablespace_count; i++)
+		all += clone->tablespace[i].bytes;
+	for (int i = 0; !names_stanza(clone->from) && i < clone->tablespace_count; i++)
+	{
+		const char *place = ha_clone_place(clone, i);
+
+		if (place != NULL && clone->tablespace[i].bytes > all / 2 &&
+			ha_files_make_directory(place, 0700, HA_FAULT_IGNORED) &&
+			ha_files_space(place) > ha_files_space(clone->target))
+			return place;
+	}
+	return clone->target;
+}
+
+static bool
 open_repository(Job *job, const HaTarget *target, HaFault *fault)
 {
 	static HaPath name;
@@ -63,7 +105,7 @@ open_repository(Job *job, const HaTarget *target, HaFault *fault)
 	directory = ha_path("%s/repository", job->work.text);
 	if (!ha_files_make_directory(directory.text, 0700, fault))
 		return false;
-	if (strncmp(clone->from, STANZA_PREFIX, strlen(STANZA_PREFIX)) == 0 && clone->from[strlen(STANZA_PREFIX)] != '/')
+	if (names_stanza(clone->from))
 	{
 		name = ha_path("%s", clone->from + strlen(STANZA_PREFIX));
 		stanza.name = strsep(&rest, ":");
@@ -117,6 +159,7 @@ static bool
 check_plan(const Job *job, const HaPlan *plan, HaFault *fault)
 {
 	const HaHistoryEntry *entry = ha_history_at(&job->leader->config.history, plan->expected_lsn);
+	uint64_t elsewhere = ha_repository_has_stanza(&job->repository) ? bytes_apart(job->clone) : 0;
 
 	if (entry != NULL && entry->tli != ha_windows_tli_at(plan->catalog->wal.line, plan->last_lsn))
 		return ha_fault(fault, NULL,
@@ -126,7 +169,7 @@ check_plan(const Job *job, const HaPlan *plan, HaFault *fault)
 						(unsigned) ha_windows_tli_at(plan->catalog->wal.line, plan->last_lsn));
 	if (plan->tablespace_count > 0)
 		return ha_fault(fault, "take a new backup", "a tablespace was created after backup %s", plan->backup->id);
-	if (ha_files_space(job->work.text) < ha_plan_bytes(plan) + plan->expected_lsn - plan->backup->start_lsn)
+	if (ha_files_space(job->work.text) + elsewhere < ha_plan_bytes(plan) + plan->expected_lsn - plan->backup->start_lsn)
 		return ha_fault(fault, NULL, "not enough disk space for backup %s and its WAL", plan->backup->id);
 	ha_repository_say(&job->repository, "restoring backup %s (%s) and %s of WAL", plan->backup->id,
 					  ha_moment_size(ha_plan_bytes(plan)).text,
@@ -257,7 +300,7 @@ ha_member_restore(const HaClone *clone, const HaStatus *leader, HaLsn *last_lsn,
 	memset(&job, 0, sizeof(job));
 	job.clone = clone;
 	job.leader = leader;
-	job.work = ha_path("%s/pgsql_tmp.clone", clone->target);
+	job.work = ha_path("%s/" HA_LOCAL_CLONE_WORK, choose_volume(clone));
 	job.restore.data = ha_path("%s/data", job.work.text);
 	job.restore.tablespaces = ha_path("%s/tablespaces", job.work.text);
 	ok = open_repository(&job, &target, fault) && restore_newest(&job, &target, last_lsn, fault) &&

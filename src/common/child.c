@@ -35,6 +35,10 @@ become(const HaChildOptions *options, int output, pid_t parent)
 	if (input < 0 || dup2(input, STDIN_FILENO) < 0 || dup2(output, STDOUT_FILENO) < 0 ||
 		dup2(options->errors >= 0 ? options->errors : output, STDERR_FILENO) < 0)
 		_exit(127);
+	if (options->input_is_lifeline &&
+		(fcntl(STDIN_FILENO, F_SETOWN, -getpid()) != 0 || fcntl(STDIN_FILENO, F_SETSIG, SIGTERM) != 0 ||
+		 fcntl(STDIN_FILENO, F_SETFL, O_ASYNC) != 0))
+		_exit(127);
 	ha_process_before_exec(false);
 	if (options->parent_death_signal == 0)
 		alarm((unsigned) ((options->limit_us + options->grace_us + HA_SECOND_US - 1) / HA_SECOND_US) + 1);

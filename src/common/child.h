@@ -33,6 +33,8 @@ typedef struct HaChildOptions
 	HaUs grace_us;
 	bool ends_group; /* kill what it leaves behind even after a normal end */
 
+	bool input_is_lifeline; /* Its whole group gets SIGTERM when the other end of that pipe is closed. */
+
 	/* Sent to it when we end; it then also ignores SIGHUP. With 0 it survives us, until an alarm after its deadline. */
 	int parent_death_signal;
 } HaChildOptions;

@@ -168,7 +168,7 @@ ha_process_spawn(const HaProcessJob *job, int output, int errors, HaChild *child
 	char *environment[ENVIRONMENT_MAX];
 	const HaChildOptions options = {.argv = (char *const *) job->argv,
 									.environment = environment,
-									.input = open_input(job->input),
+									.input = job->lifeline > 0 ? dup(job->lifeline) : open_input(job->input),
 									.output = output,
 									.errors = errors,
 									.directory = job->directory,
@@ -176,6 +176,7 @@ ha_process_spawn(const HaProcessJob *job, int output, int errors, HaChild *child
 									.limit_us = job->limit_us,
 									.grace_us = GRACE_US,
 									.ends_group = job->limit_us == 0,
+									.input_is_lifeline = job->lifeline > 0,
 									.parent_death_signal = SIGTERM};
 	bool started;
 
@@ -292,4 +293,19 @@ ha_process_alive(pid_t pid)
 	bytes[count] = '\0';
 	after = strrchr(bytes, ')'); /* the state comes after the name, which may hold anything */
 	return after == NULL || after[1] == '\0' || (after[2] != 'Z' && after[2] != 'X');
+}
+
+bool
+ha_process_run_group(HaProcessJob job, HaProcessEnd *end)
+{
+	int lifeline[2];
+	bool ok;
+
+	if (pipe2(lifeline, O_CLOEXEC) != 0)
+		return false;
+	job.lifeline = lifeline[0];
+	ok = ha_process_run(&job, end);
+	close(lifeline[0]);
+	close(lifeline[1]);
+	return ok;
 }

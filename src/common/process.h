@@ -31,6 +31,7 @@ typedef struct HaProcessJob
 	const char *directory;			/* in which it begins; NULL = ours */
 	const HaCell *cell;				/* NULL = it is not confined */
 	HaUs limit_us;					/* > 0 */
+	int lifeline;					/* ha_process_run_group() sets this. */
 
 	/* Each line of its output and error output, without the line's end; \r ends a line too. May be NULL. */
 	void (*line)(void *self, const char *line);
@@ -52,6 +53,9 @@ typedef struct HaProcessEnd
 
 /* True when it ended with exit code 0. */
 extern bool ha_process_run(const HaProcessJob *job, HaProcessEnd *end);
+
+/* The same for a program that forks and reads no input: its children also end if this process is killed. */
+[[nodiscard]] extern bool ha_process_run_group(HaProcessJob job, HaProcessEnd *end);
 
 /* Only starts it, with these descriptors; for common/task. False with errno. */
 extern bool ha_process_spawn(const HaProcessJob *job, int output, int errors, HaChild *child);

@@ -12,6 +12,7 @@
 #include "member/store.h"
 #include "status/pure/event_catalog.h"
 
+#define HA_LOCAL_CLONE_WORK "pgsql_tmp.clone"  /* A member is restored from a backup in this directory. */
 #define HA_LOCAL_CLONE_LABEL "pg_haops member" /* of the base backup that makes one (settings/server/copy.h) */
 #define HA_LOCAL_FOLDER "pg_haops"			   /* in the data directory; its being there makes it a member's */
 #define HA_LOCAL_STATE "pg_haops/pgsql_tmp"	   /* no copy made by PostgreSQL's programs contains it */

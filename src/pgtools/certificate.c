@@ -223,6 +223,20 @@ ha_certificate_issuer(const char *path, char *issuer, int size)
 	ERR_clear_error();
 }
 
+int64_t
+ha_certificate_end(const char *path)
+{
+	BIO *file = BIO_new_file(path, "r");
+	X509 *certificate = file != NULL ? PEM_read_bio_X509(file, NULL, NULL, "") : NULL;
+	struct tm end;
+	bool is_known = certificate != NULL && ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1;
+
+	X509_free(certificate);
+	BIO_free(file);
+	ERR_clear_error();
+	return is_known ? timegm(&end) : 0;
+}
+
 static uint16_t
 hash_of_key(const X509 *certificate)
 {

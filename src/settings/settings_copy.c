@@ -15,6 +15,7 @@
 #include "pgtools/login.h"
 #include "common/process.h"
 #include "pgtools/pure/ledger.h"
+#include "settings/own_wishes.h"
 
 #define CONF_BYTES_MAX ((size_t) 4 * 1024 * 1024)
 #define TRY_LIMIT_US (60 * 1000 * HA_US_PER_MS)
@@ -183,7 +184,7 @@ ha_settings_try_wishes(const char *programs, const HaSettingsWishes *wishes, HaF
 		ok = strncasecmp(wishes->setting[i], "include", strlen("include")) == 0 ||
 			try_setting(postgres.text, wishes->setting[i], fault);
 	}
-	return ok;
+	return ok && ha_own_wishes_try(found, wishes, fault);
 }
 
 /* See settings/server/trial_start.h. */

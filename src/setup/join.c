@@ -496,6 +496,7 @@ read_clone_settings(const HaJoin *join, HaClone *clone, HaFault *fault)
 			if (strncasecmp(item, names[i], strlen(names[i])) == 0 && item[strlen(names[i])] == '=')
 				given = item + strlen(names[i]) + 1;
 		}
+		clone->insists |= given != NULL && ha_clone_setting(clone, i) == clone->from;
 		if (given != NULL)
 			snprintf(ha_clone_setting(clone, i), HA_PGDATA_VALUE_SIZE, "%.*s",
 					 (int) strcspn(given + (given[0] == '\''), "'"), given + (given[0] == '\''));

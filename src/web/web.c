@@ -17,6 +17,7 @@
 #include "web/pure/health.h"
 #include "web/pure/metric.h"
 #include "web/pure/sheet_metric.h"
+#include "web/pure/password_file.h"
 
 #define TURN_US (1000 * HA_US_PER_MS)
 #define RECENT_US (60 * TURN_US)
@@ -76,6 +77,8 @@ lets_in(Web *web, const HaHttpRequest *request, HaHttpAnswer *answer)
 		found = ha_passwords_check(&web->passwords, request->from, request->name, request->password);
 	if (found == HA_PASSWORDS_BUSY)
 		say(answer, 429, "too many failed logins: try again later");
+	else if (found == HA_PASSWORDS_WRONG && ha_password_file_useless_line(web->passwords.text) != 0)
+		say(answer, 401, "pg_haops.web_password_file has a hash that is not supported: " HA_PASSWORD_FILE_ADVICE);
 	else if (found == HA_PASSWORDS_WRONG)
 		say(answer, 401, "a user name and password from pg_haops page or pg_haops.web_password_file are required");
 	return found == HA_PASSWORDS_RIGHT;

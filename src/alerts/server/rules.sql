@@ -38,6 +38,13 @@ AS 'MODULE_PATHNAME', 'ha_api_failing_hook';
 COMMENT ON FUNCTION haops_internal.failing_hook() IS 'a hook of this server that has failed and is retried; NULL: none';
 GRANT EXECUTE ON FUNCTION haops_internal.failing_hook() TO pg_monitor, haops_operator;
 
+CREATE FUNCTION haops_internal.certificate_end(of_web boolean) RETURNS timestamptz
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_certificate_end';
+COMMENT ON FUNCTION haops_internal.certificate_end(boolean) IS
+'when the certificate for SQL clients, or that of the web port, expires; NULL: there is none, or that is not known';
+GRANT EXECUTE ON FUNCTION haops_internal.certificate_end(boolean) TO pg_monitor, haops_operator;
+
 CREATE FUNCTION haops_internal.add_default_rule(name text, query text, summary text, description text, summary_zh text,
 	description_zh text, remedy text, severity text = 'warning', comparison text = '>', threshold float8 = NULL,
 	critical_threshold float8 = NULL, end_threshold float8 = NULL, unit text = NULL, pending_for interval = '0',
@@ -252,6 +259,29 @@ SELECT haops_internal.add_default_rule('hook_failing', severity => 'critical', t
 	'its output is in the server log.',
 	summary_zh => '{node}：钩子 {hook} 持续失败',
 	description_zh => '如果该钩子负责切换 IP 地址，客户端可能无法连接主库。钩子会继续重试，其输出见服务器日志。');
+SELECT haops_internal.add_default_rule('certificate_expires', comparison => '<', threshold => 21,
+	critical_threshold => 3, every => '10 min', evaluate_on => 'every node', identified_by => '{setting}',
+	remedy => 'SELECT pg_reload_conf();', query =>
+	$$SELECT setting, ends::date::text AS day, floor(extract(epoch FROM ends - now()) / 86400) AS value
+		FROM (VALUES ('ssl_cert_file', false), ('pg_haops.web_cert_file', true)) AS c (setting, of_web),
+			haops_internal.certificate_end(of_web) AS ends
+		WHERE ends IS NOT NULL$$,
+	summary => '{node}: the certificate in {setting} expires on {day}',
+	description => 'From then on, clients that verify it cannot connect. Replace the file, and reload on that server.',
+	summary_zh => '{node}：{setting} 的证书于 {day} 到期',
+	description_zh => '到期后，校验证书的客户端将无法连接。请更换该文件，并在该服务器上重载配置。');
+-- A password that lives for a day comes from a vault, or was ended on purpose.
+SELECT haops_internal.add_default_rule('password_expires', comparison => '<', threshold => 14, critical_threshold => 2,
+	pending_for => '25 h', every => '10 min', identified_by => '{role}',
+	remedy => 'SELECT rolname, rolvaliduntil FROM pg_roles ORDER BY 2;', query =>
+	$$SELECT rolname::text AS role, rolvaliduntil::date::text AS day,
+		floor(extract(epoch FROM rolvaliduntil - now()) / 86400) AS value FROM pg_catalog.pg_roles
+		WHERE rolcanlogin AND isfinite(rolvaliduntil) AND rolvaliduntil > now() - interval '1 hour'
+		ORDER BY rolvaliduntil LIMIT 100$$,
+	summary => 'the password of role {role} expires on {day}',
+	description => 'From then on, it cannot log in with that password. Set a new one, or a later VALID UNTIL.',
+	summary_zh => '角色 {role} 的密码于 {day} 到期',
+	description_zh => '到期后，该角色将无法用此密码登录。请设置新密码，或推迟 VALID UNTIL。');
 SELECT haops_internal.add_default_rule('disk_used', threshold => 80, critical_threshold => 90, end_threshold => 75,
 	unit => 'percent', keep_firing_for => '5 min', every => '1 min', evaluate_on => 'every node',
 	identified_by => '{path}', remedy => 'TABLE haops_brief.disk_space;', query =>

@@ -16,6 +16,7 @@
 #include "pgtools/member_query.h"
 #include "settings/bring.h"
 #include "settings/settings.h"
+#include "common/pure/text.h"
 
 #define FILE_SIZE (256 * 1024)
 #define WORDS_SIZE 2048
@@ -47,6 +48,22 @@ has_rule(const char *rules)
 	return false;
 }
 
+/* PostgreSQL compares names as bytes, so a rule in another encoding would never apply. */
+[[nodiscard]] static bool
+check_encoding(const char *text, size_t length, HaFault *fault)
+{
+	int line = 1;
+
+	for (size_t at = 0, bytes; at < length; at += bytes)
+	{
+		bytes = ha_text_char_bytes(text + at, length - at);
+		if (bytes == 0)
+			return ha_fault(fault, "save the file as UTF-8", "line %d is not valid UTF-8", line);
+		line += text[at] == '\n';
+	}
+	return true;
+}
+
 static bool
 take_text(HaAuthFileKind kind, char *text, size_t length, char changes[HA_LEDGER_SIZE], HaFault *fault)
 {
@@ -56,6 +73,8 @@ take_text(HaAuthFileKind kind, char *text, size_t length, char changes[HA_LEDGER
 		return ha_fault(fault, "save the file as UTF-8", "the file is in UTF-16");
 	if (length < FILE_SIZE && strlen(text) != length)
 		return ha_fault(fault, NULL, "the file is not a text file");
+	if (length < FILE_SIZE && !check_encoding(text, length, fault))
+		return false;
 	for (char *c = strchr(text, '\n') == NULL ? text : NULL; c != NULL && (c = strchr(c, '\r')) != NULL;)
 		*c = '\n';
 	if (length < FILE_SIZE)

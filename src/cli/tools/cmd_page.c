@@ -95,6 +95,16 @@ print_page(const HaPageSetup *page)
 		ha_command_say("the page listens only on loopback, as PostgreSQL does; see listen_addresses");
 }
 
+/* These words look like a request, and are taken for a name only if such a login exists. */
+static bool
+is_mistaken_name(const HaPageAccess *access, const char *name)
+{
+	static const char words[] = " on off enable disable start stop status show list ";
+
+	return strstr(words, ha_path(" %s ", name).text) != NULL &&
+		strstr(ha_path("\n%s", access->logins).text, ha_path("\n%s:", name).text) == NULL;
+}
+
 static bool
 run(const char *name, HaFault *fault)
 {
@@ -103,6 +113,11 @@ run(const char *name, HaFault *fault)
 
 	if (!ha_page_setup_read(&page, &reach, fault))
 		return false;
+	if (name != NULL && !removes && is_mistaken_name(&page.access, name))
+		return ha_fault(fault,
+						"pg_haops page NAME turns the page on, pg_haops page shows it, and pg_haops page NAME --remove "
+						"for each login turns it off",
+						"\"%s\" is not a command here, and would be the name of a login", name);
 	if (name == NULL && port != 0 && page.access.port == 0)
 		return ha_fault(fault, "run: pg_haops page NAME --port PORT", "the page is off, and needs a login");
 	if (!removes && (name != NULL || port != 0) && !ha_page_setup_choose_port(&page, (uint16_t) port, fault))

@@ -301,7 +301,9 @@ FROM (SELECT * FROM haops_internal.inspect_objects() UNION ALL VALUES
 			ELSE haops_internal.msg_join(', ',
 				haops_internal.msg('bloat.reclaimable', pg_size_pretty(reclaimable_bytes),
 				pg_size_pretty(bytes), reclaimable_percent),
-				CASE part WHEN 'toast' THEN haops_internal.msg('table.in_toast') END) END AS finding,
+				CASE part WHEN 'toast' THEN haops_internal.msg('table.in_toast') END,
+				CASE WHEN current_setting('server_version_num')::integer >= 190000
+					THEN haops_internal.msg('bloat.repack') END) END AS finding,
 		format('SELECT * FROM haops.relation_bloat(%L)', format('%I.%I', schema, "table")) AS fix, NULL AS undo,
 		coalesce(reclaimable_bytes, 0) AS weight
 	FROM (SELECT *, row_number() OVER (ORDER BY reclaimable_bytes DESC NULLS LAST) AS place

@@ -179,6 +179,17 @@ AS $checks$ VALUES
 	WHERE (g.tgenabled = 'D' OR g.tgenabled = 'R' AND g.tgisinternal)
 		AND c.relpersistence <> 't' AND (NOT g.tgisinternal OR k.conname IS NOT NULL)
 		AND NOT EXISTS (SELECT FROM pg_trigger p WHERE p.oid = g.tgparentid AND p.tgenabled = 'D') $q$),
+(535, 'repack_leftovers', NULL, $q$
+	-- While pg_repack works on a table, it holds an advisory lock with that table's number.
+	SELECT 'warning' AS severity, format('%I.%I', n.nspname, c.relname) AS object,
+		haops_internal.msg('repack.leftovers', g.tgname, c.oid) AS finding, NULL AS fix, NULL AS undo, 0 AS weight
+	FROM pg_extension e
+	JOIN pg_depend d ON (d.refclassid, d.refobjid, d.classid) = (e.tableoid, e.oid, 'pg_proc'::regclass)
+	JOIN pg_trigger g ON g.tgfoid = d.objid
+	JOIN pg_class c ON c.oid = g.tgrelid
+	JOIN pg_namespace n ON n.oid = c.relnamespace
+	WHERE e.extname = 'pg_repack' AND NOT pg_is_in_recovery() AND NOT EXISTS (SELECT FROM pg_locks l
+		WHERE l.locktype = 'advisory' AND l.classid = 16185446 AND l.objid::bigint = c.oid::bigint # 2147483648) $q$),
 (540, 'collation_versions', NULL, $q$
 	SELECT 'critical' AS severity, haops_internal.msg('object.database', d.datname) AS object,
 		haops_internal.msg_join('; ', haops_internal.msg('collation.database',

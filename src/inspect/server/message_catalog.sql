@@ -95,6 +95,12 @@ AS $catalog$ SELECT jsonb_object_agg(code, jsonb_build_object('en', en, 'zh', zh
 ('bloat.not_measured', '%s', '未能实测，原因见 haops.relation_bloat()'),
 ('bloat.too_old', 'the statistics are too old or missing: measure the bloat with haops.relation_bloat()',
 	'统计信息过旧或缺失：请用 haops.relation_bloat() 实测膨胀'),
+('bloat.repack', 'REPACK (CONCURRENTLY) returns the space while the table stays in use',
+	'REPACK (CONCURRENTLY) 可以在不影响读写的情况下回收空间'),
+('repack.leftovers',
+	'an interrupted pg_repack has left the trigger %s and the table repack.log_%s; when no pg_repack runs, drop that '
+	'extension with CASCADE, and create it again',
+	'中断的 pg_repack 留下了触发器 %s 和表 repack.log_%s；请在没有 pg_repack 运行时用 CASCADE 删除该扩展，再重新创建'),
 ('bloat.reclaimable', '%s of %s could be reclaimed (%s percent, estimated)', '%2$s 中约有 %1$s 可以回收（%3$s%%）'),
 
 ('chapter.period', 'The period', '本期情况'),
@@ -923,6 +929,8 @@ AS $catalog$ SELECT jsonb_object_agg(code, jsonb_build_object('en', en, 'zh', zh
 ('why.no_primary_key', 'Without a primary key UPDATE and DELETE cannot be replicated logically.',
 	'没有主键，UPDATE 和 DELETE 无法逻辑复制。'),
 ('why.disabled_triggers', 'A disabled trigger does not enforce its rule.', '被禁用的触发器不再执行其规则。'),
+('why.repack_leftovers', 'Every change of the table is also written to a log that nobody empties.',
+	'该表的每次修改都会另写入一张无人清理的日志表。'),
 ('why.collation_versions', 'The sort order of text has changed: indexes may miss rows.',
 	'文本排序规则已改变：索引可能漏掉数据。'),
 ('why.extensions_outdated', 'The version of the extension''s files differs from the version installed in the database.',

@@ -439,7 +439,7 @@ run_basebackup(const HaClone *clone, const char *conninfo, const char *const *en
 		argv[count++] = "--waldir";
 		argv[count++] = clone->wal;
 	}
-	if (ha_files_path(program, clone->programs, "pg_basebackup") && ha_process_run(&job, &end))
+	if (ha_files_path(program, clone->programs, "pg_basebackup") && ha_process_run_group(job, &end))
 		return true;
 	if (end.given_up)
 		return ha_fault(fault, "try again",

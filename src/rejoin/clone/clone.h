@@ -48,6 +48,7 @@ typedef struct HaClone
 	char compression[HA_PGDATA_VALUE_SIZE];
 	char max_rate[HA_PGDATA_VALUE_SIZE];
 	bool (*restore)(const struct HaClone *clone, HaFault *fault); /* This replaces pg_basebackup, or is NULL. */
+	bool insists;		  /* A person has just named `from`, so no other source takes its place. */
 	HaFault passed_over;  /* This says why `from` was not used, if it was tried. */
 	const char *old_data; /* This directory may have files that a restore need not fetch; NULL = none. */
 } HaClone;

@@ -154,7 +154,7 @@ copy_chosen(HaClone *clone, const HaConfig *config, HaFault *why)
 	clone->finish = take_files;
 	ok = clone->restore != NULL ? ha_clone_run(clone, why) : ha_fault(why, NULL, "no member has this name");
 	clone->restore = NULL;
-	if (!ok && !ha_process_interrupted())
+	if (!ok && !clone->insists && !ha_process_interrupted())
 		tell(clone, ha_path("could not copy from %s: %s", clone->from, why->text));
 	return ok;
 }
@@ -168,6 +168,11 @@ ha_clone_source_run(HaClone *clone, HaFault *fault)
 
 	if (known && copy_chosen(clone, &leader.config, &why))
 		return true;
+	if (clone->insists && why.text[0] != '\0' && !ha_process_interrupted())
+		return ha_fault(fault,
+						"the server's user must be able to read a repository, or to log in at its HOST with ssh; omit "
+						"pg_haops.clone_from to copy the leader",
+						"could not copy from %s: %s", clone->from, why.text);
 	clone->passed_over = why;
 	for (uint32_t i = 0; known && i < leader.config.member_count && !ha_process_interrupted(); i++)
 	{

@@ -262,7 +262,8 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT unnest('{unlogged_tables, old_tables, sequences, autovacuum, statistics_lost, table_bloat, index_bloat,
 		invalid_indexes, redundant_indexes, unused_indexes, unindexed_foreign_keys, constraints_not_valid,
-		no_primary_key, disabled_triggers, extensions_outdated, open_schemas, definer_functions}'::text[]), false
+		no_primary_key, disabled_triggers, repack_leftovers, extensions_outdated, open_schemas,
+		definer_functions}'::text[]), false
 	UNION ALL VALUES ('collation_versions', true), ('subscriptions', true)
 $$;
 COMMENT ON FUNCTION haops_internal.report_object_checks() IS

@@ -403,7 +403,7 @@ ha_setting(const char *name)
 #else
 	struct config_generic **setting = get_guc_variables();
 
-	while (strcmp((*setting)->name, name) != 0)
+	while (pg_strcasecmp((*setting)->name, name) != 0)
 		setting++;
 	return *setting;
 #endif
@@ -411,10 +411,12 @@ ha_setting(const char *name)
 
 #if PG_VERSION_NUM >= 190000
 #define ha_int_check_hook(name) (&ha_setting(name)->_int.check_hook)
+#define ha_int_default(name) (ha_setting(name)->_int.boot_val)
 #define ha_bool_show_hook(name) (&ha_setting(name)->_bool.show_hook)
 #define ha_string_setting(name) (&ha_setting(name)->_string)
 #else
 #define ha_int_check_hook(name) (&((struct config_int *) ha_setting(name))->check_hook)
+#define ha_int_default(name) (((struct config_int *) ha_setting(name))->boot_val)
 #define ha_bool_show_hook(name) (&((struct config_bool *) ha_setting(name))->show_hook)
 #define ha_string_setting(name) ((struct config_string *) ha_setting(name))
 #endif

@@ -215,6 +215,15 @@ ha_own_lines_follow_at_start(char *const *arguments)
 
 /* ---- Overridden lines ---- */
 
+/* initdb writes some of PostgreSQL's defaults into the file. */
+static bool
+is_default(const char *name, int value)
+{
+	static const char *const written[] = {"max_connections", "max_wal_size", "min_wal_size", "shared_buffers", NULL};
+
+	return ha_conf_is_one_of((HaSpan){name, (int) strlen(name)}, written) && ha_int_default(name) == value;
+}
+
 /* The block only raises limits and adds to lists, so a larger value of the DBA's is a change that had no effect. */
 static bool
 asks_for_more(const ConfigVariable *own, const ConfigVariable *last)
@@ -225,7 +234,7 @@ asks_for_more(const ConfigVariable *own, const ConfigVariable *last)
 	int actual;
 
 	if (parse_int(own->value, &wanted, flags, NULL) && parse_int(last->value, &actual, flags, NULL))
-		return wanted > actual && pg_strcasecmp(own->name, "port") != 0;
+		return wanted > actual && pg_strcasecmp(own->name, "port") != 0 && !is_default(own->name, wanted);
 	if (pg_strcasecmp(own->name, "wal_level") == 0)
 		return pg_strcasecmp(own->value, "logical") == 0;
 	if (pg_strcasecmp(own->name, LIBRARIES) != 0 &&

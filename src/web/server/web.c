@@ -23,6 +23,7 @@
 #include "web/server/web_board.h"
 #include "runtime/server/workers.h"
 #include "utils/guc.h"
+#include "web/pure/password_file.h"
 
 #define ANNOUNCE_AGAIN_US (10 * 1000 * HA_US_PER_MS)
 #define SURE_US (3 * 1000 * HA_US_PER_MS) /* more than the pause before the next start */
@@ -223,6 +224,11 @@ warn_of(const HaWebSettings *settings)
 		ereport(WARNING,
 				(errmsg("pg_haops: all web logins will fail because password file \"%s\" is unusable: %s",
 						settings->password_file, wrong)));
+	if (asks && wrong == NULL && ha_password_file_useless_line(pnstrdup(text, length)) != 0)
+		ereport(WARNING,
+				errmsg("pg_haops: line %d of password file \"%s\" has a hash that is not supported",
+					   ha_password_file_useless_line(pnstrdup(text, length)), settings->password_file),
+				errhint("What to do: " HA_PASSWORD_FILE_ADVICE "."));
 	if (settings->unknown_part)
 		ereport(
 			WARNING,

@@ -65,7 +65,6 @@ unlike($cluster->log_of('n1'), qr/BASE_BACKUP/, "the backup also serves while th
 
 $cluster->stop('n2');
 $backup->sql($_) for 'DROP TABLE far', 'DROP TABLESPACE space';
-like($cluster->join_without_vote('n3', '--set', "pg_haops.clone_from=pgbackrest:s:$dir/n1.conf"),
-	qr/tablespace was dropped.*copying the data from the leader/s,
-	'after a change of tablespaces the leader is copied');
+my $joined = eval { $cluster->join_without_vote('n3', '--set', "pg_haops.clone_from=pgbackrest:s:$dir/n1.conf") };
+like($joined // $@, qr/error: .*tablespace was dropped/, 'a source that join was given, and that cannot work, is refused');
 done_testing();

@@ -49,6 +49,7 @@ subtest 'bad input' => sub {
 	like(give(hba => "host all haops_replicator all reject\n$admin"), qr/^1\|.*lock out members/s, 'a member');
 	like(give(hba => "# nothing\n"), qr/^1\|.*no rule/s, 'no rule');
 	like(give(hba => "\xFF\xFEl\0"), qr/^1\|.*UTF-16/s, 'UTF-16');
+	like(give(hba => "${admin}host \xC9\xCC\xB5\xEA all all reject\n"), qr/^1\|.*line \d is not valid UTF-8/s, 'GBK');
 	like(give(hba => $admin x 2000), qr/^1\|.*longer than/s, 'too many rules');
 	like(give(ident => "map /( app\n"), qr/^1\|.*regular expression/s, 'an invalid map');
 	is(file_of('n2'), $original, 'nothing has changed');
