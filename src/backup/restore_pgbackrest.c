@@ -64,8 +64,8 @@ run_restore(const void *self, HaFault *fault)
 												more[1] == NULL ? "--reset-tablespace-map" : NULL};
 
 	/*
-	 * From 2.60 on, one page that was damaged on the source would end the restore of all others. Earlier versions ignore
-	 * this variable, but would refuse the option. The plan has warned of such pages.
+	 * From 2.60 on, one page that was damaged on the source would end the restore of all others. Earlier versions
+	 * ignore this variable, but would refuse the option. The plan has warned of such pages.
 	 */
 	setenv("PGBACKREST_CHECKSUM_PAGE_ERROR", "n", 1);
 	for (int count = 0; *more != NULL && count < ARGUMENTS_MAX; count++)

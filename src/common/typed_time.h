@@ -15,7 +15,7 @@
 /* A time of day is the next one. */
 [[nodiscard]] extern bool ha_typed_time_future(const char *text, int64_t now_us, int64_t *wall_us, HaFault *fault);
 
-/* A time of day ends the period that begins at from_us. From 23:00 to 01:00 is a night; from 04:00 to 03:00 is empty. */
+/* A time of day ends the period that begins at from_us. From 23:00 to 01:00 is a night; 04:00 to 03:00 is empty. */
 [[nodiscard]] extern bool
 ha_typed_time_end(const char *text, int64_t now_us, int64_t from_us, int64_t *wall_us, HaFault *fault);
 

@@ -22,7 +22,7 @@
 #include "utils/guc.h"
 #include "utils/snapmgr.h"
 
-#define STUCK_POLL_US 200000
+#define STUCK_POLL_MS 200
 
 PG_MODULE_MAGIC;
 PG_FUNCTION_INFO_V1(neighbour_plans);
@@ -44,7 +44,7 @@ plan(HA_PLANNER_ARGS)
 	plans++;
 	HOLD_INTERRUPTS();
 	while (access("stuck", F_OK) == 0)
-		pg_usleep(STUCK_POLL_US);
+		(void) WaitLatch(NULL, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, STUCK_POLL_MS, PG_WAIT_EXTENSION);
 	RESUME_INTERRUPTS();
 	if (MyBgworkerEntry != NULL && crash_on[0] != '\0' && text != NULL && strstr(text, crash_on) != NULL)
 		(void) raise(SIGSEGV);

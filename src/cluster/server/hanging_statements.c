@@ -21,7 +21,7 @@
 
 /* ---- In backends ---- */
 
-/* SET and SHOW take no snapshot, and may work while all queries hang. The flag is read first, to spare its cache line. */
+/* SET and SHOW take no snapshot, and may work while all queries hang. Reading first spares the cache line. */
 static void
 note_commit(XactEvent event, void *)
 {

@@ -929,7 +929,7 @@ AS $catalog$ SELECT jsonb_object_agg(code, jsonb_build_object('en', en, 'zh', zh
 ('why.no_primary_key', 'Without a primary key UPDATE and DELETE cannot be replicated logically.',
 	'没有主键，UPDATE 和 DELETE 无法逻辑复制。'),
 ('why.disabled_triggers', 'A disabled trigger does not enforce its rule.', '被禁用的触发器不再执行其规则。'),
-('why.repack_leftovers', 'Every change of the table is also written to a log that nobody empties.',
+('why.repack_leftovers', 'Every change of the table is also written to a log that is never emptied.',
 	'该表的每次修改都会另写入一张无人清理的日志表。'),
 ('why.collation_versions', 'The sort order of text has changed: indexes may miss rows.',
 	'文本排序规则已改变：索引可能漏掉数据。'),

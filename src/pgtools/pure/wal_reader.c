@@ -74,7 +74,8 @@ is_shared(const HaWalReader *reader)
 	static const uint32_t global[] = {GLOBAL_TABLESPACE, 0};
 	bool shared = false;
 
-	for (size_t at = sizeof(HaWalRecordHeader) + 4; at < sizeof(HaWalRecordHeader) + 12 && at + sizeof(global) <= reader->total; at++)
+	for (size_t at = sizeof(HaWalRecordHeader) + 4;
+		 at < sizeof(HaWalRecordHeader) + 12 && at + sizeof(global) <= reader->total; at++)
 		shared = shared || memcmp(reader->head + at, global, sizeof(global)) == 0;
 	return shared;
 }
@@ -172,7 +173,9 @@ describe_rows(const HaWalReader *reader, const HaWalRecordHeader *header, HaWalR
 	if (header->manager == MANAGER_HEAP2)
 	{
 		rows->count = short_at(reader, at + MULTI_INSERT_COUNT_AT);
-		rows->offsets = header->info & INFO_NEW_PAGE ? NULL : bytes_at(reader, at + MULTI_INSERT_OFFSETS_AT, 2 * (uint64_t) rows->count);
+		rows->offsets = header->info & INFO_NEW_PAGE ?
+			NULL :
+			bytes_at(reader, at + MULTI_INSERT_OFFSETS_AT, 2 * (uint64_t) rows->count);
 		rows->new.offset = header->info & INFO_NEW_PAGE ? 1 : short_at(reader, at + MULTI_INSERT_OFFSETS_AT);
 	}
 	else if (operation == INFO_INSERT)
@@ -256,7 +259,8 @@ describe(HaWalReader *reader, const HaWalRecordHeader *header, HaWalRecord *reco
 
 	if (changes_rows(header))
 		describe_rows(reader, header, record);
-	else if (header->manager == MANAGER_TRANSACTION && ((info & INFO_OPERATION) == INFO_COMMIT || (info & INFO_OPERATION) == INFO_COMMIT_PREPARED))
+	else if (header->manager == MANAGER_TRANSACTION &&
+			 ((info & INFO_OPERATION) == INFO_COMMIT || (info & INFO_OPERATION) == INFO_COMMIT_PREPARED))
 	{
 		record->kind = HA_WAL_COMMIT;
 		record->wall_us = wall_time(main_data(reader));

@@ -208,8 +208,7 @@ what_it_is(const HaSnapshot *snapshot, const HaHealthQuery *query, int64_t limit
 
 	if (status->pg.state != HA_PG_STANDBY || ha_status_is_left_behind(status) || is_cut_off(snapshot) ||
 		(status->pg.told_blocks & (HA_BLOCK_LOGINS_FAIL | HA_BLOCK_LOGINS_HANG | HA_BLOCK_STATEMENTS_HANG)) != 0 ||
-		snapshot->no_readers ||
-		(limit_bytes >= 0 && !is_within(snapshot, query->received, limit_bytes)))
+		snapshot->no_readers || (limit_bytes >= 0 && !is_within(snapshot, query->received, limit_bytes)))
 		return is;
 	if (query->replication_state != NULL && !(streams && strcmp(query->replication_state, "streaming") == 0))
 		return is;

@@ -66,5 +66,5 @@ unlike($cluster->log_of('n1'), qr/BASE_BACKUP/, "the backup also serves while th
 $cluster->stop('n2');
 $backup->sql($_) for 'DROP TABLE far', 'DROP TABLESPACE space';
 my $joined = eval { $cluster->join_without_vote('n3', '--set', "pg_haops.clone_from=pgbackrest:s:$dir/n1.conf") };
-like($joined // $@, qr/error: .*tablespace was dropped/, 'a source that join was given, and that cannot work, is refused');
+like($joined // $@, qr/error: .*tablespace was dropped/, 'join refuses a given source that cannot work');
 done_testing();

@@ -82,8 +82,8 @@ put("$dir/passwords", "\xEF\xBB\xBFanna:" . crypt('new', '$6$salt$') . "\n");
 ok($cluster->until_true(sub { as('anna:secret') == 401 }, 'it is read'), 'a changed password counts without a reload');
 $cluster->until_true(sub { as('anna:new') == 200 }, 'and the new one');
 put("$dir/passwords", "anna:" . crypt('new', '$6$salt$') . "\nbert:" . '$apr1$salt$hash' . "\n");
-ok($cluster->until_true(sub { $cluster->ask($name, '/metrics')->{content} =~ /not supported.*htpasswd -B/ }, 'it is read'),
-	"the default hash of htpasswd is named as the cause");
+ok($cluster->until_true(sub { $cluster->ask($name, '/metrics')->{content} =~ /not supported.*htpasswd -B/ },
+	'it is read'), "the default hash of htpasswd is named as the cause");
 chmod 0644, "$dir/passwords";
 ok($cluster->until_true(sub { as('anna:new') == 401 }, 'it is read'), 'a file that others can read lets nobody in');
 
