@@ -56,9 +56,18 @@ run(const char *const argv[], Complaint *complaint, HaFault *fault)
 try_one(const char *programs, const char *data, const char *setting, HaFault *fault)
 {
 	HaPath postgres = ha_path("%s/postgres", programs);
-	const char *const argv[] =
-		{postgres.text,			  "--single", "-F",	   "-D",		data,	"-cshared_preload_libraries=pg_haops",
-		 "-clog_line_prefix=%e ", "-c",		  setting, "template1", nullptr};
+	const char *const argv[] = {postgres.text,
+								"--single",
+								"-F",
+								"-D",
+								data,
+								"-cshared_preload_libraries=pg_haops",
+								"-clog_line_prefix=%e ",
+								"-c" HA_OWN_WISHES_MARK "=on",
+								"-c",
+								setting,
+								"template1",
+								nullptr};
 	Complaint complaint = {};
 
 	if (!run(argv, &complaint, fault))

@@ -9,6 +9,9 @@
 
 #include "settings/settings.h"
 
+/* With this setting, the library only defines its own, and ends the server. */
+#define HA_OWN_WISHES_MARK "haops.only_try_settings"
+
 /* This does nothing without such a setting. `programs` is the directory of postgres. */
 [[nodiscard]] extern bool ha_own_wishes_try(const char *programs, const HaSettingsWishes *wishes, HaFault *fault);
 

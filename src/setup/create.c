@@ -516,13 +516,16 @@ ha_create_make(HaCreate *plan, HaFault *fault)
 {
 	HaLocalPlaces places = plan->given->places;
 	bool existed = ha_files_exists(plan->given->places.data);
+	HaSettingsWishes wishes = {.no_tls = plan->given->no_tls};
 	bool ok;
 
 	if (plan->given->places.key != NULL && ha_login_uses_tls(&plan->key) == plan->given->no_tls)
 		return ha_fault(fault, "omit --key to generate a new key",
 						"the key belongs to a cluster that was created %s --no-tls",
 						plan->given->no_tls ? "without" : "with");
-	if (!ha_settings_try_wishes(places.programs, &(HaSettingsWishes){.no_tls = plan->given->no_tls}, fault))
+	for (int i = 0; i < plan->given->settings.count; i++)
+		wishes.setting[wishes.setting_count++] = plan->given->settings.item[i];
+	if (!ha_settings_try_wishes(places.programs, &wishes, fault))
 		return false;
 	if (plan->given->with_etcd &&
 		!(ha_etcd_options_open(plan->takeover->etcd, &plan->given->etcd, plan->given->cluster, fault) &&

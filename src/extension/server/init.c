@@ -76,6 +76,8 @@
 #include "etcd/server/relay_process.h"
 #include "pooler/server/agent_process.h"
 #include "pooler/server/shmem.h"
+#include "settings/own_wishes.h"
+#include "storage/ipc.h"
 
 PG_MODULE_MAGIC;
 
@@ -125,15 +127,9 @@ before_recovery(void)
 		ha_restarts_report(ha_preflight_member, ha_preflight_rejoined);
 }
 
-void
-_PG_init(void)
+static void
+define_settings(void)
 {
-	ProcessUtility_hook_type others = ProcessUtility_hook;
-
-	if (!process_shared_preload_libraries_in_progress || !IsPostmasterEnvironment || IsUnderPostmaster ||
-		IsBinaryUpgrade || ha_export_worker_register())
-		return;
-
 	ha_guc_define();
 	ha_guc_sender_define();
 	ha_guc_monitor_define();
@@ -148,6 +144,25 @@ _PG_init(void)
 	ha_relay_define();
 	ha_agent_process_define();
 	MarkGUCPrefixReserved("pg_haops");
+}
+
+void
+_PG_init(void)
+{
+	ProcessUtility_hook_type others = ProcessUtility_hook;
+
+	/* PostgreSQL warns of each wrong name and value while they are defined (settings/own_wishes.h). */
+	if (process_shared_preload_libraries_in_progress && !IsPostmasterEnvironment &&
+		GetConfigOption(HA_OWN_WISHES_MARK, true, false) != NULL)
+	{
+		define_settings();
+		proc_exit(0);
+	}
+	if (!process_shared_preload_libraries_in_progress || !IsPostmasterEnvironment || IsUnderPostmaster ||
+		IsBinaryUpgrade || ha_export_worker_register())
+		return;
+
+	define_settings();
 	ha_sampler_load_callback = ha_recorder_load;
 	ha_sampler_running_callback = ha_running_sheet;
 	ha_sampler_history_callback = ha_recorder_turn;

@@ -35,7 +35,7 @@ subtest 'a join is killed' => sub {
 	kill 'KILL', $pid;
 	waitpid $pid, 0;
 	ok($cluster->until_true(sub { senders() == 0 }, 'the copy ends'), 'its copy ends');
-	ok($cluster->until_true(sub { told(qw(pg_haops status), @n1) !~ /being copied|joining/ }, 'status knows'),
+	ok($cluster->until_true(sub { told(qw(pg_haops status), @n1) !~ /copied|vote +joining/ }, 'status knows'),
 		'and status does not claim one');
 	like(told(@join), qr/^1.*unfinished copy.*empty that directory.*leave --member/s, 'the next try says what to do');
 	$cluster->run_ok(qw(pg_haops leave --member n2), @n1);
@@ -46,6 +46,7 @@ subtest 'a join is killed' => sub {
 subtest 'a value below that of initdb' => sub {
 	my @place = ('--data', "$dir/small", map { ($_, '127.0.0.1:' . HaOps::free_port()) } qw(--address --peer));
 
+	like(told(qw(pg_haops create --initdb --set pg_haops.langauge=zh), @place), qr/^1.*no setting/s, 'a typo');
 	$cluster->run_ok(qw(pg_haops create --name small --initdb --initdb-option=--no-sync --set max_connections=50 --set),
 		"unix_socket_directories=$dir", @place, '--start', '--log', "$dir/small.log");
 	my $findings = told(qw(pg_haops doctor --data), "$dir/small");
