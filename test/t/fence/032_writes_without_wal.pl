@@ -81,7 +81,7 @@ my ($early, $cursor) = map { $cluster->session($standby) } 1, 2;
 $cursor->do("BEGIN; DECLARE c CURSOR FOR SELECT pg_logical_emit_message(false, 'after the promotion', '')");
 $cluster->pass_time(3);    # its vote lockout
 $other->do("SELECT pg_logical_emit_message(false, 'not flushed', '')");
-$cluster->run_ok('pg_haops', 'switchover', '--data', $cluster->data($leader));
+$cluster->run_ok('pg_haops', 'switchover', '--lose-unlogged', '--data', $cluster->data($leader));
 $cluster->until_streaming($leader, $standby);
 $early->do('INSERT INTO t VALUES (-3)');
 $cursor->do('FETCH c');

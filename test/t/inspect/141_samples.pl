@@ -67,7 +67,7 @@ is($dba->do("SELECT baseline_mean_ms < 700 OR baseline_calls = 0 FROM haops.stat
 is($dba->do("SELECT DISTINCT added_ms, partial FROM haops.statement_changes('$at[1]', '$at[2]', '2000-01-01')"), '|t',
 	'a baseline that was not recorded is unknown');
 
-$app->do('SELECT true, 1 AS "café <b>" /*' . 'x' x 1_000_000 . '*/;' . 'SELECT 1, 2, pg_sleep(0.2);' x 5);
+$app->do('SELECT 1 AS "café <b>", true' . ' OR true' x 2000 . ';' . 'SELECT 1, 2, pg_sleep(0.2);' x 5);
 $app->close;
 sample();
 like($dba->do("UPDATE haops.alert_rule SET threshold = 0.15 WHERE name = 'slow_statement';
