@@ -44,7 +44,7 @@ $backup->take for 1 .. 2;
 ok((grep { $_->{backup} eq $sound } $backup->good), 'the last sound backup does not expire');
 
 $backup->stop;
-$cluster->run_ok(@pgbackrest, 'expire');
+$cluster->run_ok('env', 'PGBACKREST_CHECKSUM_PAGE_ERROR=n', @pgbackrest, 'expire');
 is($backup->ask_at('latest', 'SELECT count(*) FROM orders'), 300, 'without it, the other tables still come back');
 like($backup->{said}, qr/damaged pages.*\Q$file\E/, 'and the restore names what is damaged');
 is(scalar $backup->good, 2, 'no backup is marked as damaged');
