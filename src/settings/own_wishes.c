@@ -55,19 +55,11 @@ run(const char *const argv[], Complaint *complaint, HaFault *fault)
 [[nodiscard]] static bool
 try_one(const char *programs, const char *data, const char *setting, HaFault *fault)
 {
+	static const char mark[] = "-c" HA_OWN_WISHES_MARK "=on";
 	HaPath postgres = ha_path("%s/postgres", programs);
-	const char *const argv[] = {postgres.text,
-								"--single",
-								"-F",
-								"-D",
-								data,
-								"-cshared_preload_libraries=pg_haops",
-								"-clog_line_prefix=%e ",
-								"-c" HA_OWN_WISHES_MARK "=on",
-								"-c",
-								setting,
-								"template1",
-								nullptr};
+	const char *const argv[] =
+		{postgres.text,			  "--single", "-F", "-D",	 data,		  "-cshared_preload_libraries=pg_haops",
+		 "-clog_line_prefix=%e ", mark,		  "-c", setting, "template1", nullptr};
 	Complaint complaint = {};
 
 	if (!run(argv, &complaint, fault))

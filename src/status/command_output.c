@@ -2,6 +2,7 @@
  * command_output.c: see command_output.h.
  */
 #include "status/command_output.h"
+#include "common/private.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -71,4 +72,13 @@ HaTeller
 ha_command_teller(void)
 {
 	return (HaTeller){say_line, NULL};
+}
+
+void
+ha_command_protect_output(void)
+{
+	HaFault fault;
+
+	if (!ha_private_output(&fault))
+		ha_command_warn(&fault);
 }

@@ -15,6 +15,10 @@ extern HaTranslated ha_command_text(const char *format, ...) __attribute__((form
 
 /* A warning, or a line about what goes on. */
 extern void ha_command_warn(const HaFault *fault);
+
+/* This calls ha_private_output(), and warns if the shell of another account has made a file that stays public. */
+extern void ha_command_protect_output(void);
+
 extern void ha_command_say(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* ha_command_say() for those who tell how far they are. */

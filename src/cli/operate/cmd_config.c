@@ -12,7 +12,6 @@
 #include "cli/operate/config_rules.h"
 #include "common/path.h"
 #include "pgtools/conffile.h"
-#include "common/private.h"
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true};
 static const char *of_member;
@@ -260,7 +259,6 @@ read_rules_words(const char *verb, int count, char **word)
 int
 ha_cmd_config(int argc, char **argv)
 {
-	HaFault fault = {.text = ""};
 	const char *verb;
 	HaExit code;
 	int operand;
@@ -280,8 +278,8 @@ ha_cmd_config(int argc, char **argv)
 		return code;
 
 	/* Rules can hold the password of a directory server. */
-	if (rules_of == HA_AUTH_HBA && strcmp(verb, "show") == 0 && !as_json && !ha_private_output(&fault))
-		return ha_command_fail(&command, &fault);
+	if (rules_of == HA_AUTH_HBA && strcmp(verb, "show") == 0 && !as_json)
+		ha_command_protect_output();
 	if (!ha_reach_open(&reach, &command, &code))
 		return code;
 	code = run(verb);

@@ -21,7 +21,6 @@
 #include "common/process.h"
 #include "cli/tools/stanza_options.h"
 #include "common/pure/text.h"
-#include "common/private.h"
 
 #define POSTGRES_PORT 5432
 #define SERVICE_USER "haops-backup"
@@ -282,10 +281,10 @@ ha_cmd_backup_key(int argc, char **argv)
 		return code;
 	if ((given.places.data != NULL || given.places.key == NULL) && !ha_reach_locate(&given.places, &key_command, &code))
 		return code;
-	ok = ha_private_output(&fault) &&
-		(given.places.data == NULL ||
-		 (ha_machine_become_owner(&given.places, &fault) && ha_local_look(&local, &given.places, &fault) &&
-		  is_member(&local, &fault))) &&
+	ha_command_protect_output();
+	ok = (given.places.data == NULL ||
+		  (ha_machine_become_owner(&given.places, &fault) && ha_local_look(&local, &given.places, &fault) &&
+		   is_member(&local, &fault))) &&
 		ha_local_read_key(given.places.data == NULL ? given.places.key : local.key_file, &key, &fault) &&
 		((ha_login_backup_key(&key, text) && fputs(text, stdout) >= 0 && fflush(stdout) == 0) ||
 		 ha_fault(&fault, NULL, "could not write the key to standard output"));

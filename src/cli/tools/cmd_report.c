@@ -15,7 +15,6 @@
 #include "common/files.h"
 #include "common/path.h"
 #include "report/period.h"
-#include "common/private.h"
 
 #define BRIEF_SQL "SELECT haops_internal.report_brief(a -> 'parts', a -> 'previous', a ->> 'language')" HA_REPORT_FROM
 #define WRITE_SQL \
@@ -206,8 +205,8 @@ ha_cmd_report(int argc, char **argv)
 		ha_command_fail(&command, &fault);
 		return HA_EXIT_USAGE;
 	}
-	if (given.output == NULL && given.send == NULL && !ha_private_output(&fault))
-		return ha_command_fail(&command, &fault);
+	if (given.output == NULL && given.send == NULL)
+		ha_command_protect_output();
 	if (!ha_reach_open(&given.reach, &command, &code))
 		return code;
 	return ha_reach_end(&given.reach, &command, report(&fault), &fault);

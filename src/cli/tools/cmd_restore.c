@@ -10,7 +10,6 @@
 #include "cli/tools/stanza_options.h"
 #include "backup/restore_remote.h"
 #include "settings/quarantine.h"
-#include "common/private.h"
 
 static HaRestoreJob given = {.cluster.vacated = {.for_restore = true, .is_of_lost_cluster = true}};
 
@@ -158,8 +157,8 @@ ha_cmd_restore(int argc, char **argv)
 		return ha_command_misuse(&command, "--to: %s; %s", fault.text, fault.hint);
 	if (given.recover_cluster && !ha_reach_locate(&given.cluster.places, &command, &code))
 		return code;
-	if ((given.prints_sql || given.sends_archive) && !given.dry_run && !ha_private_output(&fault))
-		return ha_command_fail(&command, &fault);
+	if ((given.prints_sql || given.sends_archive) && !given.dry_run)
+		ha_command_protect_output();
 	ha_process_catch_signals();
 	if (!ha_restore_job_run(&given, &target, &fault))
 	{

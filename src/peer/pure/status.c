@@ -44,10 +44,6 @@ get_pg(HaReader *reader, HaPg *pg)
 	pg->tli = ha_get_u32(reader);
 	pg->blocks = ha_get_u32(reader);
 	pg->checkpointed = ha_get_bool(reader);
-
-	/* A member of release 1.3 sets this bit until logins have been tried on it. */
-	if (ha_is_protocol_3(reader->version) && (pg->blocks & HA_BLOCK_STATEMENTS_HANG) != 0)
-		pg->blocks = (pg->blocks & ~(uint32_t) HA_BLOCK_STATEMENTS_HANG) | HA_BLOCK_UNPROVEN;
 }
 
 static void

@@ -98,7 +98,8 @@ test_released_details_stay(void **state)
 
 	(void) state;
 	hash = hash_details(hash, HA_EV_NOT_READY, 0, HA_READINESS_NO_ETCD);
-	hash = hash_details(hash, HA_EV_STUCK, 0, 24);
+	hash = hash_details(hash, HA_EV_STUCK, 0, 21); /* That release has stored no block with the number 22. */
+	hash = hash_details(hash, HA_EV_STUCK, 23, 24);
 	hash = hash_details(hash, HA_EV_STUCK, HA_STALL_WAL, HA_STALL_LOG);
 	hash = hash_details(hash, HA_EV_DISCARDED, 0, HA_WAL_KEPT_AT_PATH);
 	assert_int_equal(hash, 0xEFB7E10B);
