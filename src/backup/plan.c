@@ -258,7 +258,7 @@ refuse(const HaCatalog *catalog, const HaTarget *target, HaFault *fault)
 
 		if (ha_backup_is_usable(oldest) && target->kind == HA_TARGET_NAME)
 			return ha_fault(fault,
-							"for --to, specify latest, a time such as 2026-12-24 18:30:00+08, an LSN, or "
+							"for --to, specify latest, a date and time such as 2026-12-24 18:30:00+08, an LSN, or "
 							"the name of a restore point or backup",
 							"there is no restore point \"%.64s\", and no usable backup of that name", target->text);
 		if (ha_backup_is_usable(oldest))

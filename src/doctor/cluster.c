@@ -267,6 +267,20 @@ check_hooks(HaReach *reach, const HaMember *member, HaFindings *findings)
 						"the hook on_%s fails on %s", hook, member->name);
 }
 
+/* These members would answer no query, and the diagnosis says so. */
+static HaSet
+hanging(const Answers *answers)
+{
+	HaSet set = 0;
+
+	for (uint32_t i = 0; i < answers->cluster.summary_count; i++)
+	{
+		if (answers->cluster.summary[i].blocks & HA_BLOCK_STATEMENTS_HANG)
+			set |= ha_set_of(answers->cluster.summary[i].id);
+	}
+	return set;
+}
+
 static void
 ask_channels(HaReach *reach, const Answers *answers, HaFindings *findings)
 {
@@ -278,7 +292,7 @@ ask_channels(HaReach *reach, const Answers *answers, HaFindings *findings)
 	{
 		const HaMember *member = &config->member[i];
 
-		if (ha_set_has(answers->answered, member->id) && has_server(&answers->of[member->id]) &&
+		if (ha_set_has(answers->answered & ~hanging(answers), member->id) && has_server(&answers->of[member->id]) &&
 			ha_pgconn_value(ha_member_target(&reach->contact.key, member), HA_SQL("SHOW pg_haops.shown_channels"),
 							all[i], CHANNELS_SIZE, HA_FAULT_IGNORED))
 			asked |= ha_set_of(member->id);
@@ -384,7 +398,7 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 		const HaMember *member = &config->member[i];
 		bool answered = ha_set_has(answers.answered, member->id);
 
-		if (ha_set_has(answers.other_key | answers.versions.incompatible, member->id))
+		if (ha_set_has(answers.other_key | answers.versions.incompatible | hanging(&answers), member->id))
 			continue;
 		if (answered && is_closed_for_restart(&answers, member->id))
 			ha_findings_add(findings, HA_FINDING_WARN,
@@ -399,8 +413,9 @@ ha_doctor_cluster(HaReach *reach, HaFindings *findings)
 	if (!with_own_key)
 	{
 		ask_channels(reach, &answers, findings);
-		ha_doctor_health_checks(reach, config, answers.answered, findings);
-		ha_doctor_databases(reach, &answers.cluster, findings);
+		ha_doctor_health_checks(reach, config, answers.answered & ~hanging(&answers), findings);
+		if (!ha_set_has(hanging(&answers), answers.cluster.leader))
+			ha_doctor_databases(reach, &answers.cluster, findings);
 		ha_doctor_poolers(reach, &answers.cluster, findings);
 	}
 	add_diagnosis(reach, &answers, findings);

@@ -20,13 +20,18 @@ holds_server(const char *data)
 }
 
 /* A copy gets its label first and its control file last. One from a backup is made in a directory of its own. */
-static bool
-holds_unfinished_copy(const char *data)
+bool
+ha_vacate_refuse_unfinished(const char *data, HaFault *fault)
 {
-	if (ha_files_exists(ha_path("%s/global/pg_control", data).text))
-		return false;
-	return ha_files_exists(ha_path("%s/backup_label", data).text) ||
+	bool has_begun = ha_files_exists(ha_path("%s/backup_label", data).text) ||
 		ha_files_exists(ha_path("%s/" HA_LOCAL_CLONE_WORK, data).text);
+
+	if (!has_begun || ha_files_exists(ha_path("%s/global/pg_control", data).text))
+		return true;
+	return ha_fault(fault,
+					"if an interrupted join has left it, empty that directory and those of its tablespaces, run "
+					"pg_haops leave --member NAME on the leader, and join again",
+					"\"%s\" holds an unfinished copy of a server", data);
 }
 
 bool
@@ -34,11 +39,6 @@ ha_vacate_open(HaLocal *local, const HaLocalPlaces *places, HaFault *fault)
 {
 	if (ha_local_open_new(local, places, fault))
 		return true;
-	if (holds_unfinished_copy(places->data) && fault->code == HA_FAULT_DIRECTORY_NOT_EMPTY)
-		return ha_fault(fault,
-						"if an interrupted join has left it, empty that directory and those of its tablespaces, run "
-						"pg_haops leave --member NAME on the leader, and join again",
-						"\"%s\" holds an unfinished copy of a server", places->data);
 	if (holds_server(places->data) && fault->code == HA_FAULT_DIRECTORY_NOT_EMPTY)
 		snprintf(fault->hint, sizeof(fault->hint),
 				 "add --replace to move the existing server's data directory to DIR.before-join and "

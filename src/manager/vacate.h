@@ -18,6 +18,8 @@ typedef struct HaVacated
 	bool stopped;
 } HaVacated;
 
+[[nodiscard]] extern bool ha_vacate_refuse_unfinished(const char *data, HaFault *fault);
+
 /* ha_local_open_new(), with a hint at --replace. */
 extern bool ha_vacate_open(HaLocal *local, const HaLocalPlaces *places, HaFault *fault);
 

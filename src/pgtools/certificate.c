@@ -227,14 +227,19 @@ int64_t
 ha_certificate_end(const char *path)
 {
 	BIO *file = BIO_new_file(path, "r");
-	X509 *certificate = file != NULL ? PEM_read_bio_X509(file, NULL, NULL, "") : NULL;
-	struct tm end;
-	bool is_known = certificate != NULL && ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1;
+	int64_t first = 0;
 
-	X509_free(certificate);
+	for (X509 *certificate; file != NULL && (certificate = PEM_read_bio_X509(file, NULL, NULL, "")) != NULL;)
+	{
+		struct tm end;
+
+		if (ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1 && (first == 0 || timegm(&end) < first))
+			first = timegm(&end);
+		X509_free(certificate);
+	}
 	BIO_free(file);
 	ERR_clear_error();
-	return is_known ? timegm(&end) : 0;
+	return first;
 }
 
 static uint16_t

@@ -33,7 +33,7 @@ extern bool ha_certificate_show(SSL *ssl, const HaKey *key, const char *name);
 /* Who has issued the certificate in a file; empty when it is signed by itself, or can't be read. */
 extern void ha_certificate_issuer(const char *path, char *issuer, int size);
 
-/* Returns when the first certificate of a file expires, in seconds since 1970, or 0 if it cannot be read. */
+/* Returns when the chain of certificates in a file expires, in seconds since 1970, or 0 for no chain. */
 extern int64_t ha_certificate_end(const char *path);
 
 /* A short hash, never 0, of the key of the authority by which the peer's certificate was verified; 0 = there is none.

@@ -22,6 +22,10 @@ ha_report_period_parse(const char *from, const char *to, int64_t now_us, HaRepor
 		return refuse("--from", from, fault);
 	if (to != NULL && !ha_typed_time_end(to, now_us, period->from_us, &period->to_us, fault))
 		return refuse("--to", to, fault);
+
+	/* From one date to the next is a day, and so is from a date to the same. */
+	if (to != NULL && period->to_us <= period->from_us && !ha_typed_time_include_day(to, &period->to_us, fault))
+		return false;
 	if (period->from_us >= now_us)
 		return ha_fault(fault, "specify a time in the past for --from",
 						"the period begins at %s, which is not in the past", ha_moment_text(period->from_us).text);

@@ -367,7 +367,8 @@ open_directory(HaJoin *join, HaFault *fault)
 	HaPostmaster postmaster;
 
 	if (!ha_server_prepare(&given->places, given->service, fault) ||
-		!ha_reach_become_with_key(&given->places, &join->contact.key, fault))
+		!ha_reach_become_with_key(&given->places, &join->contact.key, fault) ||
+		!ha_vacate_refuse_unfinished(given->places.data, fault))
 		return false;
 	join->places = given->places;
 	join->places.key = NULL; /* where the server will look for it */
@@ -396,6 +397,35 @@ holds_lost_member(const HaJoin *join)
 		memcmp(hard.cluster.byte, join->leader.cluster.byte, HA_SAVED_LINEAGE_BYTES) == 0;
 }
 
+/* The new member will have the leader's settings, apart from those of --set. */
+static bool
+read_clone_settings(const HaJoin *join, HaClone *clone, HaFault *fault)
+{
+	static const char *const names[] = HA_CLONE_SETTINGS;
+
+	for (int i = 0; i < HA_CLONE_SETTING_COUNT; i++)
+	{
+		const char *given = NULL;
+
+		for (int j = 0; j < join->given->settings.count; j++)
+		{
+			const char *item = join->given->settings.item[j];
+
+			if (strncasecmp(item, names[i], strlen(names[i])) == 0 && item[strlen(names[i])] == '=')
+				given = item + strlen(names[i]) + 1;
+		}
+		clone->insists |= given != NULL && ha_clone_setting(clone, i) == clone->from;
+		if (given != NULL)
+			snprintf(ha_clone_setting(clone, i), HA_PGDATA_VALUE_SIZE, "%.*s",
+					 (int) strcspn(given + (given[0] == '\''), "'"), given + (given[0] == '\''));
+		else if (!ha_pgconn_value(ha_member_target(clone->key, clone->leader),
+								  HA_SQL("SELECT current_setting($1, true)", names[i]), ha_clone_setting(clone, i),
+								  HA_PGDATA_VALUE_SIZE, fault))
+			return false;
+	}
+	return true;
+}
+
 /* Nothing is stopped or moved for a cluster that can't be reached, or that refuses the name. */
 static bool
 look(HaJoin *join, HaFault *fault)
@@ -418,7 +448,8 @@ look(HaJoin *join, HaFault *fault)
 	if (join->cluster[0] != '\0')
 		join->wishes.cluster = join->cluster;
 	if (!ha_bring_read(clone.key, clone.leader, false, &join->shown, fault) ||
-		!note_leaders_duties(join, &clone, fault))
+		!note_leaders_duties(join, &clone, fault) || !read_clone_settings(join, &clone, fault) ||
+		!ha_clone_source_check(&clone, &join->leader.config, fault))
 		return false;
 	if (join->given->network == NULL && join->shown.network[0] != '\0')
 		join->wishes.network = join->shown.network;
@@ -477,35 +508,6 @@ bring_configuration(HaJoin *join, HaFault *fault)
 	if (!ha_bring_into_copy(&join->shown, &join->local, join->places.config, ha_command_teller(), fault))
 		return false;
 	return join->places.config != NULL || ha_settings_drop_paths(&join->local, fault);
-}
-
-/* The new member will have the leader's settings, apart from those of --set. */
-static bool
-read_clone_settings(const HaJoin *join, HaClone *clone, HaFault *fault)
-{
-	static const char *const names[] = HA_CLONE_SETTINGS;
-
-	for (int i = 0; i < HA_CLONE_SETTING_COUNT; i++)
-	{
-		const char *given = NULL;
-
-		for (int j = 0; j < join->given->settings.count; j++)
-		{
-			const char *item = join->given->settings.item[j];
-
-			if (strncasecmp(item, names[i], strlen(names[i])) == 0 && item[strlen(names[i])] == '=')
-				given = item + strlen(names[i]) + 1;
-		}
-		clone->insists |= given != NULL && ha_clone_setting(clone, i) == clone->from;
-		if (given != NULL)
-			snprintf(ha_clone_setting(clone, i), HA_PGDATA_VALUE_SIZE, "%.*s",
-					 (int) strcspn(given + (given[0] == '\''), "'"), given + (given[0] == '\''));
-		else if (!ha_pgconn_value(ha_member_target(clone->key, clone->leader),
-								  HA_SQL("SELECT current_setting($1, true)", names[i]), ha_clone_setting(clone, i),
-								  HA_PGDATA_VALUE_SIZE, fault))
-			return false;
-	}
-	return true;
 }
 
 static bool

@@ -27,7 +27,10 @@ end_of_loaded(void)
 		file.st_mtime <= timestamptz_to_time_t(PgReloadTime))
 	{
 		read_for_reload = PgReloadTime;
-		end = ha_certificate_end(ssl_cert_file);
+
+		/* The postmaster keeps the old certificate if the files have an error, such as a key that does not match. */
+		if (end == 0 || secure_initialize(false) == 0)
+			end = ha_certificate_end(ssl_cert_file);
 	}
 	return end;
 }

@@ -276,11 +276,12 @@ SELECT haops_internal.add_default_rule('password_expires', comparison => '<', th
 	remedy => 'SELECT rolname, rolvaliduntil FROM pg_roles ORDER BY 2;', query =>
 	$$SELECT rolname::text AS role, rolvaliduntil::date::text AS day,
 		floor(extract(epoch FROM rolvaliduntil - now()) / 86400) AS value FROM pg_catalog.pg_roles
-		WHERE rolcanlogin AND isfinite(rolvaliduntil) AND rolvaliduntil > now() - interval '1 hour'
+		WHERE rolcanlogin AND isfinite(rolvaliduntil) AND (rolvaliduntil > now() OR rolname IN (
+			SELECT labels ->> 'role' FROM haops.alerts WHERE rule = 'password_expires' AND fired_at IS NOT NULL))
 		ORDER BY rolvaliduntil LIMIT 100$$,
-	summary => 'the password of role {role} expires on {day}',
+	summary => 'the password of role {role} is valid only until {day}',
 	description => 'From then on, it cannot log in with that password. Set a new one, or a later VALID UNTIL.',
-	summary_zh => '角色 {role} 的密码于 {day} 到期',
+	summary_zh => '角色 {role} 的密码有效期只到 {day}',
 	description_zh => '到期后，该角色将无法用此密码登录。请设置新密码，或推迟 VALID UNTIL。');
 SELECT haops_internal.add_default_rule('disk_used', threshold => 80, critical_threshold => 90, end_threshold => 75,
 	unit => 'percent', keep_firing_for => '5 min', every => '1 min', evaluate_on => 'every node',

@@ -61,7 +61,8 @@ typedef struct HaBackupBoard
 	/* By the scheduler */
 	int64_t next_backup_us;
 	int64_t next_drill_us;
-	bool forbids_expiry; /* The next backup may be worse than one that pgBackRest would expire for it. */
+	bool forbids_expiry;	 /* The next backup may be worse than one that pgBackRest would expire for it. */
+	bool has_one_sound_full; /* A full backup could expire that one before it is known to be sound itself. */
 
 	atomic_uint changes; /* goes up when something is worth a report */
 } HaBackupBoard;

@@ -60,7 +60,7 @@ ha_backup_run_pgbackrest(const HaBackupServer *server, const HaRepository *repos
 	if (!ha_pgconn_value(leader, HA_SQL("SELECT pg_current_wal_flush_lsn()"), watch.start_lsn, sizeof(watch.start_lsn),
 						 HA_FAULT_IGNORED))
 		watch.start_lsn[0] = '\0';
-	if (server->board->forbids_expiry)
+	if (server->board->forbids_expiry || (!incremental && server->board->has_one_sound_full))
 		arguments[count++] = "--no-expire-auto";
 	ha_repository_say(repository, "running pgbackrest backup %s --repo=%d", arguments[1], repository->stanza.repo);
 	if (ha_pgbackrest_run_watched(repository, arguments, (HaPgbackrestWatcher){may_continue, &watch}, fault))

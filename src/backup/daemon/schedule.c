@@ -252,16 +252,23 @@ tidy_up(Scheduler *s)
 	return false;
 }
 
-/* Tells whether the newest backup has damaged pages, while an earlier one has none. */
+static int
+count_sound_full(const HaCatalog *catalog)
+{
+	int count = 0;
+
+	for (const HaBackup *backup = catalog->backup; backup < catalog->backup + catalog->count; backup++)
+		count += ha_backup_is_usable(backup) && !backup->incremental && backup->bad_pages[0] == '\0';
+	return count;
+}
+
+/* Tells whether the newest full backup has damaged pages, while an earlier one has none. */
 static bool
 has_lost_soundness(const HaCatalog *catalog)
 {
-	const HaBackup *newest = ha_catalog_newest(catalog, false);
-	bool has_sound_one = false;
+	const HaBackup *newest = ha_catalog_newest(catalog, true);
 
-	for (int i = 0; i < catalog->count; i++)
-		has_sound_one |= ha_backup_is_usable(&catalog->backup[i]) && catalog->backup[i].bad_pages[0] == '\0';
-	return has_sound_one && newest != NULL && newest->bad_pages[0] != '\0';
+	return newest != NULL && newest->bad_pages[0] != '\0' && count_sound_full(catalog) > 0;
 }
 
 static void
@@ -306,6 +313,7 @@ ha_backup_schedule(const HaBackupServer *server)
 			if (s.urgency == NULL)
 				ha_backup_forget_remedies(server, &s.catalog);
 			server->board->forbids_expiry = s.urgency != NULL || has_lost_soundness(&s.catalog);
+			server->board->has_one_sound_full = count_sound_full(&s.catalog) == 1;
 
 			/* Backups that follow each other without a pause must not keep the drills out. */
 			drilled = !drilled && drill(&s, now_us);

@@ -366,10 +366,15 @@ read_period(int64_t *from_us, int64_t *until_us, HaFault *fault)
 {
 	int64_t now_us = ha_clock_wall_us();
 
+	if (given.commits[0] != '\0' && !ha_typed_time_past(given.commits, now_us, from_us, fault))
+		return false;
+	if (given.until == NULL)
+		return true;
 	if (given.commits[0] == '\0')
-		return given.until == NULL || ha_typed_time_past(given.until, now_us, until_us, fault);
-	return ha_typed_time_past(given.commits, now_us, from_us, fault) &&
-		(given.until == NULL || ha_typed_time_end(given.until, now_us, *from_us, until_us, fault));
+		return ha_typed_time_past(given.until, now_us, until_us, fault) &&
+			ha_typed_time_include_day(given.until, until_us, fault);
+	return ha_typed_time_end(given.until, now_us, *from_us, until_us, fault) &&
+		ha_typed_time_include_day(given.until, until_us, fault);
 }
 
 static bool

@@ -101,7 +101,7 @@ is_mistaken_name(const HaPageAccess *access, const char *name)
 {
 	static const char words[] = " on off enable disable start stop status show list ";
 
-	return strstr(words, ha_path(" %s ", name).text) != NULL &&
+	return strcasestr(words, ha_path(" %s ", name).text) != NULL &&
 		strstr(ha_path("\n%s", access->logins).text, ha_path("\n%s:", name).text) == NULL;
 }
 

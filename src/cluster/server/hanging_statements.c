@@ -8,8 +8,8 @@
 #include "access/xact.h"
 #include "cluster/server/shmem.h"
 #include "executor/spi.h"
-#include "pgtools/login.h"
 #include "runtime/server/crashed_tasks.h"
+#include "runtime/server/guc_monitor.h"
 #include "runtime/server/workers.h"
 #include "tcop/tcopprot.h"
 #include "utils/snapmgr.h"
@@ -46,7 +46,7 @@ ha_worker_probe_main(Datum)
 	BackgroundWorkerUnblockSignals();
 	if (ha_task_of_worker("probe") != nullptr)
 		return;
-	ha_workers_connect(HA_LOGIN_DATABASE);
+	ha_workers_connect(ha_guc_database);
 	ha_workers_begin_session("pg_haops probe");
 	pg_atomic_write_u32(&ha_cluster_shmem->probe_runs, 1);
 	StartTransactionCommand();

@@ -13,10 +13,10 @@
 
 #include "common/pure/types.h"
 
-/* The postmaster of a member calls this once. */
+/* The postmaster calls this once. */
 extern void ha_hanging_statements_install(void);
 
-/* The maintenance worker calls this twice a second. Returns whether statements hang. */
+/* The maintenance worker calls this often, or without a cluster the sender. Returns whether statements hang. */
 extern bool ha_hanging_statements_check(HaUs now_us);
 
 #endif

@@ -78,7 +78,6 @@ ha_usability_install(void)
 	HA_HOOK_INSTALL(emit_log_hook, note_failed_login, prev_emit_log_hook);
 	RegisterXactCallback(note_successful_login, NULL);
 	ha_blocked_logins_install();
-	ha_hanging_statements_install();
 }
 
 /* ---- In the maintenance worker ---- */

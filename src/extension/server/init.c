@@ -78,6 +78,7 @@
 #include "pooler/server/shmem.h"
 #include "settings/own_wishes.h"
 #include "storage/ipc.h"
+#include "cluster/server/hanging_statements.h"
 
 PG_MODULE_MAGIC;
 
@@ -173,6 +174,7 @@ _PG_init(void)
 	ha_no_jit_install();
 	ha_ddl_hook_install();
 	ha_transactions_install();
+	ha_hanging_statements_install();
 	ha_drop_record_install();
 	ha_wal_format_install(wal_subjects, ha_preflight_member);
 	ha_standby_install(ha_preflight_member);

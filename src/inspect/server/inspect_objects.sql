@@ -182,7 +182,7 @@ AS $checks$ VALUES
 (535, 'repack_leftovers', NULL, $q$
 	-- While pg_repack works on a table, it holds an advisory lock with that table's number.
 	SELECT 'warning' AS severity, format('%I.%I', n.nspname, c.relname) AS object,
-		haops_internal.msg('repack.leftovers', g.tgname, c.oid) AS finding, NULL AS fix, NULL AS undo, 0 AS weight
+		haops_internal.msg('repack.leftovers', g.tgname) AS finding, NULL AS fix, NULL AS undo, 0 AS weight
 	FROM pg_extension e
 	JOIN pg_depend d ON (d.refclassid, d.refobjid, d.classid) = (e.tableoid, e.oid, 'pg_proc'::regclass)
 	JOIN pg_trigger g ON g.tgfoid = d.objid

@@ -98,9 +98,10 @@ AS $catalog$ SELECT jsonb_object_agg(code, jsonb_build_object('en', en, 'zh', zh
 ('bloat.repack', 'REPACK (CONCURRENTLY) returns the space while the table stays in use',
 	'REPACK (CONCURRENTLY) 可以在不影响读写的情况下回收空间'),
 ('repack.leftovers',
-	'an interrupted pg_repack has left the trigger %s and the table repack.log_%s; when no pg_repack runs, drop that '
-	'extension with CASCADE, and create it again',
-	'中断的 pg_repack 留下了触发器 %s 和表 repack.log_%s；请在没有 pg_repack 运行时用 CASCADE 删除该扩展，再重新创建'),
+	'an interrupted pg_repack has left the trigger %s, and its log and copy in schema repack; when no pg_repack '
+	'runs, drop that extension with CASCADE, and create it again',
+	'中断的 pg_repack 留下了触发器 %s，以及 repack 模式中的日志表和副本；'
+	'请在没有 pg_repack 运行时用 CASCADE 删除该扩展，再重新创建'),
 ('bloat.reclaimable', '%s of %s could be reclaimed (%s percent, estimated)', '%2$s 中约有 %1$s 可以回收（%3$s%%）'),
 
 ('chapter.period', 'The period', '本期情况'),

@@ -17,6 +17,7 @@
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/shmem.h"
 #include "web/server/web_board.h"
+#include "cluster/server/hanging_statements.h"
 
 /* Base backups and pg_rewind skip this prefix, so a copy does not expect its origin's standbys. */
 #define EVENTS_FILE "pg_stat/pgsql_tmp.pg_haops_events"
@@ -119,6 +120,16 @@ watch_disks(void)
 		add_event(event);
 }
 
+static void
+watch_statements(HaUs now_us)
+{
+	static bool is_told = false;
+	bool hang = ha_guc_monitor && ha_hanging_statements_check(now_us);
+
+	if (hang != is_told && ha_shmem_say(HA_EVENT(hang ? HA_EV_STATEMENTS_HANG : HA_EV_STATEMENTS_RUN)))
+		is_told = hang;
+}
+
 int
 ha_standalone_turn(const char *cluster, HaNow now)
 {
@@ -141,6 +152,7 @@ ha_standalone_turn(const char *cluster, HaNow now)
 		round_us = now.boot_us + ROUND_MS * HA_US_PER_MS;
 		watch_streams(now.boot_us);
 		watch_disks();
+		watch_statements(now.boot_us);
 	}
 	wait_ms = ha_sender_serve(&status, event_log(), cluster, now);
 	while (ha_shmem_hear(&record)) /* the marks of what was just delivered */

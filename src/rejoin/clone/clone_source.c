@@ -2,9 +2,11 @@
  * clone_source.c: see clone_source.h.
  */
 #include <errno.h>
+#include <errno.h>
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/path.h"
 #include "pgtools/member_query.h"
@@ -15,6 +17,10 @@
 #include "pgtools/pgconn.h"
 #include "common/process.h"
 #include "status/pure/members.h"
+
+#define INSISTING_HINT \
+	"the server's user must be able to read a repository, or to log in at its HOST with ssh; omit " \
+	"pg_haops.clone_from to copy the leader"
 
 #define AGAIN_US (100 * HA_US_PER_MS)
 #define STANDSTILL_US (15 * 1000 * HA_US_PER_MS)
@@ -160,6 +166,22 @@ copy_chosen(HaClone *clone, const HaConfig *config, HaFault *why)
 }
 
 bool
+ha_clone_source_check(const HaClone *clone, const HaConfig *config, HaFault *fault)
+{
+	bool is_member = false;
+
+	if (!clone->insists || clone->from[0] == '\0')
+		return true;
+	if (clone->from[0] == '/' && access(clone->from, R_OK | X_OK) != 0)
+		return ha_fault(fault, INSISTING_HINT, "could not copy from %s: %s", clone->from, strerror(errno));
+	for (uint32_t i = 0; i < config->member_count; i++)
+		is_member |= strcmp(config->member[i].name, clone->from) == 0;
+	return is_member || ha_clone_is_backup(clone->from) ||
+		ha_fault(fault, "pg_haops status lists the members", "could not copy from %s: no member has this name",
+				 clone->from);
+}
+
+bool
 ha_clone_source_run(HaClone *clone, HaFault *fault)
 {
 	static HaStatus leader;
@@ -169,10 +191,7 @@ ha_clone_source_run(HaClone *clone, HaFault *fault)
 	if (known && copy_chosen(clone, &leader.config, &why))
 		return true;
 	if (clone->insists && why.text[0] != '\0' && !ha_process_interrupted())
-		return ha_fault(fault,
-						"the server's user must be able to read a repository, or to log in at its HOST with ssh; omit "
-						"pg_haops.clone_from to copy the leader",
-						"could not copy from %s: %s", clone->from, why.text);
+		return ha_fault(fault, INSISTING_HINT, "could not copy from %s: %s", clone->from, why.text);
 	clone->passed_over = why;
 	for (uint32_t i = 0; known && i < leader.config.member_count && !ha_process_interrupted(); i++)
 	{

@@ -19,4 +19,7 @@ extern bool ha_clone_source_run(HaClone *clone, HaFault *fault);
  */
 extern bool ha_clone_source_came(HaContact *contact, const HaMember *member, HaLsn since_lsn, HaFault *fault);
 
+/* This refuses a source that a person has named and that is not there, before anything is stopped or moved. */
+[[nodiscard]] extern bool ha_clone_source_check(const HaClone *clone, const HaConfig *config, HaFault *fault);
+
 #endif

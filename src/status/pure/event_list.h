@@ -580,6 +580,13 @@
 	X(CLONE_FROM_FAILED, HA_EVENT_KIND_SERVER, WARNING, "a member was copied, because pg_haops.clone_from failed: %1", \
 	  "无法使用 pg_haops.clone_from，已改从成员复制：%1") \
 	X(ASK_SYNC_AUTO, HA_EVENT_KIND_REQUEST, INFO, "synchronous mode set to auto (minimum #5)|, requested by %1", \
-	  "将同步模式设为 auto（最少 %5）|，发起方：%1")
+	  "将同步模式设为 auto（最少 %5）|，发起方：%1") \
+	X(STATEMENTS_HANG, HA_EVENT_KIND_SERVER, CRITICAL, "every statement on this server hangs, and so do its alerts", \
+	  "该服务器上所有语句都卡住了，告警规则也无法评估", .ended_by = HA_EV_STATEMENTS_RUN, \
+	  .title = {"every statement on %o hangs", "%o 上所有语句都卡住了"}, \
+	  .advice = {"Take a stack trace of the process pg_haops probe. Then run pg_ctl restart -m immediate.", \
+				 "请抓取 pg_haops probe 进程的调用栈，然后执行 pg_ctl restart -m immediate。"}) \
+	X(STATEMENTS_RUN, HA_EVENT_KIND_SERVER, INFO, "statements run again", "语句已恢复执行", .sent = true, \
+	  .title = {"statements on %o run again", "%o 上的语句已恢复执行"}, .advice = {"Nothing to do.", "无需处理。"})
 
 #endif

@@ -37,9 +37,15 @@ $server->pass_time(1);
 certify(400);
 sql(q{CREATE ROLE retired LOGIN VALID UNTIL '2020-01-01'; CREATE ROLE forever LOGIN VALID UNTIL 'infinity';
 	DO $$ BEGIN EXECUTE format('CREATE ROLE app LOGIN VALID UNTIL %L', now() + interval '5 days'); END $$});
-until_alerts(qr/^[^|]*certificate[^|]*\|the password of role app expires on [-\d]+$/,
+until_alerts(qr/^[^|]*certificate[^|]*\|the password of role app is valid only until [-\d]+$/,
 	'a password has five, and a new certificate does not count before a reload');
 
+chmod 0644, "$data/server.key";
+sql($_) for 'SELECT pg_reload_conf()', "ALTER ROLE app VALID UNTIL '2020-01-01'";
+$server->pass_time(4);
+until_alerts(qr/certificate.*until 2020-01-01/, 'neither a reload that fails nor the expiry itself ends an alert');
+
+chmod 0600, "$data/server.key";
 sql($_) for 'SELECT pg_reload_conf()', "ALTER ROLE app VALID UNTIL 'infinity'";
 until_alerts(qr/^$/, 'both end');
 done_testing();

@@ -21,7 +21,7 @@ File::Path::make_path("$dir/store");
 HaBackup::write_file("$dir/n1.conf", <<"CONF");
 [global]
 repo1-path=$dir/store
-repo1-retention-full=2
+repo1-retention-full=1
 repo1-bundle=y
 compress-type=lz4
 start-fast=y
@@ -40,7 +40,7 @@ my $sound = $backup->until_good(1)->{backup};
 
 my $file = $backup->sql("SELECT pg_relation_filepath('old_log')");
 HaBackup::flip_byte("$dir/n1/$file", 8000);
-$backup->take for 1 .. 2;
+$backup->take($_) for qw(full incremental);
 ok((grep { $_->{backup} eq $sound } $backup->good), 'the last sound backup does not expire');
 
 $backup->stop;

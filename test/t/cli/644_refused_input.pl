@@ -23,6 +23,7 @@ subtest 'settings of join' => sub {
 	mkdir "$dir/closed", 0 or die $!;
 	like(told(@join, '--set', "pg_haops.clone_from=$dir/closed"), qr/^1.*closed.*Permission denied/s, 'a repository');
 	rmdir "$dir/closed";
+	like(told(@join, '--set', 'pg_haops.clone_from=n9'), qr/^1\|\|[^\n]*no member has this name/, 'a member, at once');
 	unlike(told(qw(pg_haops status), @n1), qr/n2/, 'the cluster is as it was');
 };
 
@@ -37,7 +38,8 @@ subtest 'a join is killed' => sub {
 	ok($cluster->until_true(sub { senders() == 0 }, 'the copy ends'), 'its copy ends');
 	ok($cluster->until_true(sub { told(qw(pg_haops status), @n1) !~ /copied|vote +joining/ }, 'status knows'),
 		'and status does not claim one');
-	like(told(@join), qr/^1.*unfinished copy.*empty that directory.*leave --member/s, 'the next try says what to do');
+	like(told(@join, '--start'), qr/^1.*unfinished copy.*empty that directory.*leave --member/s,
+		'the next try says what to do');
 	$cluster->run_ok(qw(pg_haops leave --member n2), @n1);
 	File::Path::remove_tree("$dir/n2");
 	like(told(@join), qr/^0/, 'and that works');

@@ -28,12 +28,17 @@ $cluster->sql($leader, 'CREATE TABLE t AS SELECT generate_series(1, 1000)');
 waitpid client('slow', 'SELECT pg_sleep(38)'), 0;
 unlike(status(), qr/hangs/, 'one long statement on a quiet server changes nothing');
 
-HaBackup::write_file($stuck, '');
+my $lone = HaOps->plain(options => HaFaultyNeighbour::build()
+	  . "shared_preload_libraries = 'pg_haops, faulty_neighbour'\n");
+HaBackup::write_file($_, '') for $stuck, $lone->data('n1') . '/stuck';
+$lone->spawn('hanging', qw(psql -X -d postgres -c), 'TABLE pg_am', '-h', $lone->dir, '-p', $lone->node('n1')->{port});
 client('hanging', 'SELECT count(*) FROM t');
 is($cluster->until_writable(120, $standby), $standby, 'the standby takes over');
 is($cluster->sql($standby, 'SELECT count(*) FROM t'), 1000, 'with all rows');
 like(status(), qr/the leader resigns: every statement hangs/, 'the events say why');
-unlink $stuck;
+ok($lone->until_logged('n1', qr/every statement on this server hangs/), 'a server without a cluster tells of it, too');
+unlink $stuck, $lone->data('n1') . '/stuck';
+ok($lone->until_logged('n1', qr/statements run again/), 'and of its end');
 $cluster->until_streaming($leader, $standby);
 like($cluster->run_ok(qw(pg_haops status --wait 90 --data), $cluster->data($standby)), qr/^ready/m,
 	'the former leader returns');

@@ -49,6 +49,11 @@ an_end_or_a_plan_may_lie_ahead(void **)
 	assert_string_equal(ha_moment_text(wall_us).text, "2026-12-24 14:00:00+08");
 	assert_true(ha_typed_time_future("2：00", NOW_US, &wall_us, &fault));
 	assert_string_equal(ha_moment_text(wall_us).text, "2026-12-25 02:00:00+08");
+	assert_true(ha_typed_time_future("in 10 minutes", NOW_US, &wall_us, &fault));
+	assert_string_equal(ha_moment_text(wall_us).text, "2026-12-24 13:48:00+08");
+	assert_true(ha_typed_time_end("today", NOW_US, NOW_US, &wall_us, &fault));
+	assert_true(ha_typed_time_include_day("today", &wall_us, &fault));
+	assert_string_equal(ha_moment_text(wall_us).text, "2026-12-25 00:00:00+08");
 }
 
 static void
