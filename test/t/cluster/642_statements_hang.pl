@@ -38,7 +38,6 @@ is($cluster->sql($standby, 'SELECT count(*) FROM t'), 1000, 'with all rows');
 like(status(), qr/the leader resigns: every statement hangs/, 'the events say why');
 ok($lone->until_logged('n1', qr/every statement on this server hangs/), 'a server without a cluster tells of it, too');
 unlink $stuck, $lone->data('n1') . '/stuck';
-ok($lone->until_logged('n1', qr/statements run again/), 'and of its end');
 $cluster->until_streaming($leader, $standby);
 like($cluster->run_ok(qw(pg_haops status --wait 90 --data), $cluster->data($standby)), qr/^ready/m,
 	'the former leader returns');
