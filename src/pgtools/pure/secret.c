@@ -166,6 +166,15 @@ names_secret(HaSpan name)
 	return false;
 }
 
+/* Only the name of an option or a variable tells: a stanza or a host may be called "keycloak". */
+static bool
+announces_secret(HaSpan word)
+{
+	bool is_named = word.at[0] == '-' || has(word, "=");
+
+	return is_named && has_any(take_part(&word, "="), telling_words);
+}
+
 /* This judges one program with its arguments. A script that gets only paths keeps its passwords in itself. */
 static bool
 is_plain_call(HaSpan call)
@@ -213,7 +222,7 @@ is_plain_call(HaSpan call)
 		if (is_small_number(word) || is_any_of(word, keywords))
 			continue;
 		is_known |= is_any_of(last_part(word, '/'), programs);
-		if (!is_path && (!is_known || has_any(word, telling_words)))
+		if (!is_path && (!is_known || announces_secret(word)))
 			return false;
 	}
 	return true;

@@ -78,6 +78,7 @@ ordinary_settings_are_kept(void **)
 		"pg_haops.etcd_endpoints = 'https://10.0.0.9:2379'",
 		"archive_command = 'test ! -f /a/%f && cp %p /a/%f 2>&1'",
 		"archive_command = 'pgbackrest --stanza=main archive-push %p'",
+		"archive_command = 'pgbackrest --config=$PWD.conf --stanza=keycloak archive-push %p'",
 		"restore_command = '/usr/local/bin/fetch_wal %f \"%p\"'",
 		"pg_haops.on_promote = 'pg_haops_vip up 10.0.0.100 eth0'",
 		"# app.api_key = 'x-y'",
