@@ -33,6 +33,8 @@ like($cluster->log_of('second'), qr/the cluster has a new key/, 'which succeeds'
 
 # ---- A login that begins while the catalog is old, and ends when it is new, on a leader ----
 
+# If the leader had to prune this catalog meanwhile, replay would wait for the snapshot of that login.
+$cluster->sql('n1', 'VACUUM pg_authid');
 open($file, '<', $cluster->state_file('n1', 'passfile')) or die $!;
 ($role, $password) = <$file> =~ /(haops\w+):(\w+)/;
 $cluster->run_ok(@rotate);
