@@ -38,10 +38,10 @@
 /*
  * What a check found, the worst of each severity first, and how many there are of each. Texts are cut, statements
  * never: one that is too long is not given at all. So a row is some 2,000 characters at the most, and psql pads no
- * more.
+ * more. An object has room for a schema and a table with the longest names.
  */
 #define FINDINGS \
-	"SELECT severity, pg_catalog.left(object, 180)," \
+	"SELECT severity, pg_catalog.left(object, 131)," \
 	" pg_catalog.left(finding, CASE WHEN undo IS NULL THEN 900 ELSE 350 END)," \
 	" CASE WHEN pg_catalog.length(fix) <= 600 AND (undo IS NULL OR pg_catalog.length(undo) <= 600" \
 	" AND haops_internal.printable(undo) IS NOT NULL) THEN haops_internal.printable(fix) END," \

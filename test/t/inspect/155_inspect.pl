@@ -93,7 +93,7 @@ $holder->do('BEGIN; LOCK TABLE held IN ACCESS EXCLUSIVE MODE; ALTER SEQUENCE hel
 is(sql("SELECT string_agg(\"check\" || ': ' || finding, ' ') FROM haops.inspect()
 	WHERE severity = 'not checked' AND \"check\" <> 'recovery_conflicts'"),
 	join(' ', map { "$_: not checked because of an error: canceling statement due to lock timeout" }
-		qw(disabled_triggers)),
+		qw(disabled_triggers repack_leftovers)),
 	'RT3 a catalog that is locked costs only the checks that read it; a table that is, none');
 $holder->do('ROLLBACK');
 
