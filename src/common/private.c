@@ -236,6 +236,6 @@ ha_private_output(HaFault *fault)
 	if ((about.st_mode & S_IROTH) == 0 ||
 		(readlink("/proc/self/fd/1", path, sizeof(path) - 1) > 0 && !ha_files_lets_others_reach(path)))
 		return true;
-	return ha_fault(fault, "run chmod 600 on that file; run as root, pg_haops does that itself",
+	return ha_fault(fault, "run chmod 600 on that file; if root runs pg_haops, this is not needed",
 					"every account can read the file of standard output, and this account cannot change that");
 }

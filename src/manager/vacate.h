@@ -18,6 +18,7 @@ typedef struct HaVacated
 	bool stopped;
 } HaVacated;
 
+/* This fails if the directory holds a copy that was interrupted, and says how to go on. */
 [[nodiscard]] extern bool ha_vacate_refuse_unfinished(const char *data, HaFault *fault);
 
 /* ha_local_open_new(), with a hint at --replace. */

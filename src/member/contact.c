@@ -176,8 +176,9 @@ static void
 keep_answer(Answers *answers, const HaStatus *status)
 {
 	answers->answered |= ha_status_answerers(status);
+
+	/* A member of release 1.3 has another use for that bit here. The summaries tell of statements that hang. */
 	if (status->id <= HA_ID_MAX)
-		/* A member of release 1.3 has another use for that bit here. The summaries tell of statements that hang. */
 		answers->blocks[status->id] = status->pg.blocks & ~(uint32_t) HA_BLOCK_STATEMENTS_HANG;
 	if (status->has_config && ha_version_compare(status->config.version, answers->config.version) > 0)
 		answers->config = status->config;

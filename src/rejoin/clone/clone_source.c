@@ -2,7 +2,6 @@
  * clone_source.c: see clone_source.h.
  */
 #include <errno.h>
-#include <errno.h>
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
