@@ -581,8 +581,7 @@
 	  "无法使用 pg_haops.clone_from，已改从成员复制：%1") \
 	X(ASK_SYNC_AUTO, HA_EVENT_KIND_REQUEST, INFO, "synchronous mode set to auto (minimum #5)|, requested by %1", \
 	  "将同步模式设为 auto（最少 %5）|，发起方：%1") \
-	X(STATEMENTS_HANG, HA_EVENT_KIND_SERVER, CRITICAL, \
-	  "every statement on this server hangs; alert rules cannot run", \
+	X(STATEMENTS_HANG, HA_EVENT_KIND_SERVER, CRITICAL, "every statement on this server hangs; alert rules cannot run", \
 	  "该服务器上所有语句都卡住了，告警规则也无法评估", .ended_by = HA_EV_STATEMENTS_RUN, \
 	  .title = {"every statement on %o hangs", "%o 上所有语句都卡住了"}, \
 	  .advice = {"Take a stack trace of the process pg_haops probe. Then run pg_ctl restart -m immediate.", \
