@@ -48,8 +48,9 @@ subtest 'statements and errors' => sub {
 	is(files_with_mark("$data/pg_haops_history"), '', 'the history has no value');
 
 	$story->sql(q{INSERT INTO haops.alert_rule (name, severity, query, summary, every, pending_for, identified_by)
-		VALUES ('failed', 'warning', 'SELECT string_agg(message || query, chr(32)) AS told, 1 AS one
-			FROM haops.error_history() WHERE sqlstate ^@ ''42''', 'failed: {told}', '1 s', '0', '{}')});
+		VALUES ('failed', 'warning', 'SELECT string_agg(message || query, chr(32)) AS told, database, 1 AS one
+			FROM haops.error_history() WHERE sqlstate ^@ ''42'' AND database = ''shop'' GROUP BY database',
+			'failed: {told}', '1 s', '0', '{}')});
 	unlike(JSON::PP->new->encode([ $story->until_taken('feishu:ops', qr/failed: .*does not exist/s),
 		$story->receiver->seen ]), $MARK, 'nor has a card');
 	$story->sql("DELETE FROM haops.alert_rule WHERE name = 'failed'");
@@ -70,7 +71,6 @@ subtest 'statements and errors' => sub {
 };
 
 subtest 'a report on one database' => sub {
-	$story->sql('DELETE FROM haops_internal.alert');
 	$cluster->session('n1', dbname => 'erp')->error('TABLE ledger');
 	$story->until_sql("SELECT count(*) > 0 FROM haops.error_history() WHERE database = 'erp'", 'its error is recorded');
 	$cluster->run_ok('sh', '-c', "umask 022; pg_haops report --format json --database erp --data $data >$dir/report");
