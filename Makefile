@@ -215,7 +215,7 @@ build/embedded/install.sql: pg_haops--$(HA_VERSION).sql
 
 .PHONY: embedded
 embedded: $(EMBEDDED)
-$(SERVER_UNITS:%=build/server/%.o): | build/embedded/install.sql
+$(SERVER_UNITS:%=build/server/%.o): | $(EMBEDDED)
 
 define variant_rule
 build/$(1)/%.o: src/%.c pg_haops.control | $(EMBEDDED_SCRIPTS)

@@ -9,8 +9,6 @@
 #include "backup/commit_tally.h"
 #include "backup/drop_search.h"
 
-#define TABLES_NAMED 10
-
 typedef struct Name
 {
 	HaWalRelation relation;
@@ -18,6 +16,7 @@ typedef struct Name
 	char database[HA_IDENTIFIER_SIZE];
 	HaTableName own;
 	HaTableName root;
+	char *ancestry; /* This has the schemas and names as the record has them, and ends with an empty one. */
 } Name;
 
 /* The entry whose relation is all zeros stands for the transaction itself, and heads the list of its files. */
@@ -26,10 +25,13 @@ struct HaFileTally
 	HaWalRelation relation;
 	uint32_t xid;
 	HaFileTally *next;
-	int64_t count[3]; /* These are the rows that were inserted, updated and deleted. */
+	HaRowTally rows;
 	bool is_created;
 	const Name *name;
 
+	HaAuthor author;
+	HaLsn first_lsn;
+	uint64_t change_count;
 	uint64_t bytes;
 	HaLsn database_mark;
 	bool drops_database;
@@ -60,24 +62,59 @@ enter(HaCommitTally *tally, void **tree, const void *key, size_t size, int (*com
 	return found != NULL ? *found : NULL;
 }
 
+/* Copies a name of a record, and returns the next one. */
+static const char *
+read_name(const char *at, char *name, size_t size)
+{
+	snprintf(name, size, "%s", at);
+	return at + strlen(at) + 1;
+}
+
 static const char *
 read_table_name(const char *at, HaTableName *name)
 {
-	at += snprintf(name->schema, sizeof(name->schema), "%s", at) + 1;
-	return at + snprintf(name->table, sizeof(name->table), "%s", at) + 1;
+	return read_name(read_name(at, name->schema, sizeof(name->schema)), name->table, sizeof(name->table));
+}
+
+static char *
+copy_ancestry(HaCommitTally *tally, const char *ancestry)
+{
+	const char *end = ancestry;
+	char *copy;
+
+	while (*end != '\0')
+		end += strlen(end) + 1;
+	copy = calloc((size_t) (end - ancestry) + 2, 1);
+	if (copy == NULL)
+	{
+		tally->out_of_memory = true;
+		return NULL;
+	}
+	return memcpy(copy, ancestry, (size_t) (end - ancestry));
 }
 
 static void
 learn_name(HaCommitTally *tally, const HaWalRecord *record)
 {
 	Name name = {record->table.relation, record->table.is_toast != 0};
-	const char *rest = record->name + snprintf(name.database, sizeof(name.database), "%s", record->name) + 1;
+	const char *rest = read_name(record->name, name.database, sizeof(name.database));
 	Name *known;
 
-	(void) read_table_name(read_table_name(rest, &name.own), &name.root);
+	rest = read_table_name(read_table_name(rest, &name.own), &name.root);
+	tally->lacks_ancestry |= *rest == '\0';
 	known = enter(tally, &tally->names, &name, sizeof(name), compare_names);
-	if (known != NULL)
-		*known = name;
+	if (known == NULL)
+		return;
+	free(known->ancestry);
+	*known = name;
+	known->ancestry = copy_ancestry(tally, rest);
+}
+
+static void
+free_name(void *name)
+{
+	free(((Name *) name)->ancestry);
+	free(name);
 }
 
 /* A row that moves to another partition is deleted and inserted, which counts as one update of their table. */
@@ -95,21 +132,26 @@ count_rows(HaCommitTally *tally, HaFileTally *transaction, const HaWalRecord *re
 		file->next = transaction->next;
 		transaction->next = file;
 	}
+	transaction->change_count += rows->count;
 	if (record->kind == HA_WAL_FILE_CREATE)
 		file->is_created = true;
 	else if (rows->moves || rows->takes_back)
 	{
-		file->count[0]--;
-		file->count[1] += rows->moves;
+		file->rows.inserted--;
+		file->rows.updated += rows->moves;
 	}
+	else if (rows->old.offset == 0)
+		file->rows.inserted += rows->count;
+	else if (rows->new.offset != 0)
+		file->rows.updated++;
 	else
-		file->count[rows->old.offset == 0 ? 0 : rows->new.offset != 0 ? 1 : 2] += rows->count;
+		file->rows.deleted++;
 }
 
 static void
 add_record(HaCommitTally *tally, const HaWalRecord *record)
 {
-	HaFileTally key = {.xid = record->xid, .database_mark = tally->database_mark};
+	HaFileTally key = {.xid = record->xid, .first_lsn = record->start, .database_mark = tally->database_mark};
 	HaFileTally *transaction = tally->last;
 
 	if (transaction == NULL || transaction->xid != record->xid)
@@ -117,6 +159,14 @@ add_record(HaCommitTally *tally, const HaWalRecord *record)
 	if (transaction == NULL)
 		return;
 	transaction->bytes += record->end - record->start;
+	if (record->kind == HA_WAL_AUTHOR)
+	{
+		HaAuthor *author = &transaction->author;
+
+		*author = (HaAuthor){0};
+		(void) read_name(read_name(record->name, author->role, sizeof(author->role)), author->application,
+						 sizeof(author->application));
+	}
 	if (record->kind == HA_WAL_DATABASE_MARK && !transaction->drops_database)
 		transaction->database_mark = record->start;
 	transaction->drops_database |= record->kind == HA_WAL_DATABASE_DROP;
@@ -140,6 +190,11 @@ end_transaction(HaCommitTally *tally, uint32_t xid)
 		entry->next = tally->files;
 		tally->files = entry;
 		tally->bytes += entry->bytes;
+		tally->change_count += entry->change_count;
+		if (entry->author.role[0] != '\0')
+			tally->author = entry->author;
+		if (entry->first_lsn != 0 && (tally->first_lsn == 0 || entry->first_lsn < tally->first_lsn))
+			tally->first_lsn = entry->first_lsn;
 		tally->database_drop = entry->drops_database ? entry->database_mark : tally->database_drop;
 	}
 	tally->last = NULL;
@@ -153,7 +208,8 @@ forget_commit(HaCommitTally *tally)
 		next = tally->files->next;
 		free(tally->files);
 	}
-	tally->bytes = tally->database_drop = 0;
+	tally->author.role[0] = tally->author.application[0] = '\0';
+	tally->bytes = tally->change_count = tally->first_lsn = tally->database_drop = 0;
 }
 
 bool
@@ -175,29 +231,89 @@ ha_commit_tally_read(HaCommitTally *tally, const HaWalRecord *record)
 	return !tally->out_of_memory;
 }
 
+static int64_t
+size_of(const HaFileTally *file)
+{
+	return llabs(file->rows.inserted) + file->rows.updated + file->rows.deleted;
+}
+
 /* A file without a name that the transaction has created is the new copy of a table that it has rewritten. */
 static bool
 has_rows(const HaFileTally *file)
 {
-	return file->relation.file >= HA_WAL_FIRST_USER_FILE && (file->count[0] | file->count[1] | file->count[2]) != 0 &&
-		(file->name != NULL ? !file->name->is_toast : !file->is_created);
+	if (file->relation.file < HA_WAL_FIRST_USER_FILE || file->relation.database == 0 || size_of(file) == 0)
+		return false;
+	if (file->name != NULL)
+		return !file->name->is_toast;
+	return !file->is_created;
 }
 
 static bool
-is_wanted(const HaFileTally *file, const HaTableName *wanted)
+find_table(const HaFileTally *file, const HaTableName *wanted, HaTableName *found)
 {
-	return wanted != NULL && file->name != NULL && has_rows(file) &&
-		(ha_table_name_matches(wanted, &file->name->root) || ha_table_name_matches(wanted, &file->name->own));
+	if (wanted == NULL || file->name == NULL || !has_rows(file))
+		return false;
+	*found = file->name->root;
+	if (ha_table_name_matches(wanted, found))
+		return true;
+	*found = file->name->own;
+	for (const char *rest = file->name->ancestry; !ha_table_name_matches(wanted, found);)
+	{
+		if (rest == NULL || *rest == '\0')
+			return false;
+		rest = read_table_name(rest, found);
+	}
+	return true;
 }
 
 bool
-ha_commit_tally_has(const HaCommitTally *tally, const HaTableName *wanted)
+ha_commit_tally_find(const HaCommitTally *tally, const HaTableName *wanted, const char **database, HaTableName *found)
+{
+	for (const HaFileTally *file = tally->files; file != NULL; file = file->next)
+	{
+		if (!find_table(file, wanted, found))
+			continue;
+		*database = file->name->database;
+		return true;
+	}
+	return false;
+}
+
+const char *
+ha_commit_tally_database(const HaCommitTally *tally)
+{
+	for (const HaFileTally *file = tally->files; file != NULL; file = file->next)
+	{
+		if (file->name != NULL)
+			return file->name->database;
+	}
+	return NULL;
+}
+
+bool
+ha_commit_tally_has_rows(const HaCommitTally *tally)
 {
 	const HaFileTally *file = tally->files;
 
-	while (file != NULL && !is_wanted(file, wanted))
+	while (file != NULL && !has_rows(file))
 		file = file->next;
 	return file != NULL;
+}
+
+bool
+ha_commit_tally_has_updates(const HaCommitTally *tally)
+{
+	const HaFileTally *file = tally->files;
+
+	while (file != NULL && file->rows.updated == 0)
+		file = file->next;
+	return file != NULL;
+}
+
+bool
+ha_commit_tally_is_unnamed(const HaCommitTally *tally)
+{
+	return ha_commit_tally_has_rows(tally) && ha_commit_tally_database(tally) == NULL;
 }
 
 void
@@ -220,45 +336,91 @@ is_same_table(const HaFileTally *one, const HaFileTally *other)
 static int64_t
 rank_of(const HaFileTally *file, const HaTableName *first)
 {
-	return is_wanted(file, first) ? INT64_MAX : llabs(file->count[0]) + file->count[1] + file->count[2];
+	HaTableName found;
+
+	if (find_table(file, first, &found))
+		return INT64_MAX;
+	return size_of(file);
 }
 
-/* Returns the sums of the table that has the file with the most changes, and sets the counts of its files to zero. */
-static HaFileTally
-take_table(HaCommitTally *tally, const HaTableName *first)
+/* Returns NULL if no file has rows. */
+static const HaFileTally *
+find_largest(const HaCommitTally *tally, const HaTableName *first)
 {
-	HaFileTally table = {0};
+	const HaFileTally *largest = NULL;
+	int64_t highest = 0;
 
 	for (const HaFileTally *file = tally->files; file != NULL; file = file->next)
-		table = has_rows(file) && rank_of(file, first) > rank_of(&table, first) ? *file : table;
-	memset(table.count, 0, sizeof(table.count));
-	for (HaFileTally *file = tally->files; table.xid != 0 && file != NULL; file = file->next)
 	{
-		for (int i = 0; i < 3 && is_same_table(file, &table); i++)
-		{
-			table.count[i] += file->count[i];
-			file->count[i] = 0;
-		}
+		if (!has_rows(file) || rank_of(file, first) <= highest)
+			continue;
+		largest = file;
+		highest = rank_of(file, first);
+	}
+	return largest;
+}
+
+/* Returns the sums of the table that has this file, and sets the counts of its files to zero. */
+static HaTableTally
+take_table(HaCommitTally *tally, const HaFileTally *one)
+{
+	HaTableTally table = {one->relation};
+
+	if (one->name != NULL)
+		table = (HaTableTally){one->relation, one->name->database, &one->name->root};
+	for (HaFileTally *file = tally->files; file != NULL; file = file->next)
+	{
+		if (!is_same_table(file, one))
+			continue;
+		table.rows.inserted += file->rows.inserted;
+		table.rows.updated += file->rows.updated;
+		table.rows.deleted += file->rows.deleted;
+		file->rows = (HaRowTally){0};
 	}
 	return table;
 }
 
-static void
-add_table(HaText *text, const HaFileTally *table)
+HaCommitTables
+ha_commit_tally_take_tables(HaCommitTally *tally, const HaTableName *first)
+{
+	HaCommitTables tables = {0};
+	const HaFileTally *largest;
+
+	while ((largest = find_largest(tally, first)) != NULL && tables.count < HA_TALLY_TABLES_MAX)
+		tables.table[tables.count++] = take_table(tally, largest);
+	tables.has_more = largest != NULL;
+	return tables;
+}
+
+void
+ha_commit_tally_add_table(HaText *text, const HaTableTally *table)
 {
 	static const char *const words[] = {"inserted", "updated", "deleted"};
+	const int64_t count[] = {table->rows.inserted, table->rows.updated, table->rows.deleted};
 	const char *separator = ":";
 
 	if (table->name != NULL)
-		ha_table_name_add(text, &table->name->root);
+		ha_table_name_add(text, table->name);
 	else
 		ha_text_format(text, "file %u", (unsigned) table->relation.file);
-	for (int i = 0; i < 3; i++)
+	for (size_t i = 0; i < sizeof(count) / sizeof(count[0]); i++)
 	{
-		if (table->count[i] > 0)
-			ha_text_format(text, "%s %" PRId64 " %s", separator, table->count[i], words[i]);
-		separator = table->count[i] > 0 ? "," : separator;
+		if (count[i] <= 0)
+			continue;
+		ha_text_format(text, "%s %" PRId64 " %s", separator, count[i], words[i]);
+		separator = ",";
 	}
+}
+
+void
+ha_commit_tally_add_author(HaText *text, const HaAuthor *author)
+{
+	if (author->role[0] == '\0')
+		ha_text_add(text, "-");
+	ha_text_add_foreign(text, author->role, strlen(author->role));
+	if (author->application[0] != '\0')
+		ha_text_add(text, "/");
+	ha_text_add_foreign(text, author->application, strlen(author->application));
 }
 
 /* These are the files of pg_statistic and pg_statistic_ext_data with their TOAST tables, and those of large objects. */
@@ -274,27 +436,27 @@ catalog_change(const HaFileTally *file)
 }
 
 HaPath
-ha_commit_tally_describe(HaCommitTally *tally, const HaTableName *first, bool names_catalogs)
+ha_commit_tally_describe(const HaCommitTally *tally, const HaCommitTables *tables, bool names_catalogs)
 {
 	HaPath result;
 	HaText text = ha_text(result.text, sizeof(result.text));
 	const char *database = NULL;
-	HaFileTally table;
 
 	for (const HaFileTally *file = tally->files; names_catalogs && file != NULL; file = file->next)
 	{
 		if (catalog_change(file) != NULL && strstr(result.text, catalog_change(file)) == NULL)
 			ha_text_format(&text, "%s%s", text.length > 0 ? "; " : "", catalog_change(file));
 	}
-	for (int i = 0; i <= TABLES_NAMED && (table = take_table(tally, first)).xid != 0; i++)
+	for (int i = 0; i < tables->count; i++)
 	{
-		ha_text_add(&text, text.length > 0 ? "; " : "");
-		if (i < TABLES_NAMED)
-			add_table(&text, &table);
-		else
-			ha_text_add(&text, "more tables");
-		database = table.name != NULL ? table.name->database : database;
+		if (text.length > 0)
+			ha_text_add(&text, "; ");
+		ha_commit_tally_add_table(&text, &tables->table[i]);
+		if (tables->table[i].database != NULL)
+			database = tables->table[i].database;
 	}
+	if (tables->has_more)
+		ha_text_add(&text, "; more tables");
 	if (database != NULL)
 	{
 		ha_text_add(&text, " in database ");
@@ -310,7 +472,7 @@ ha_commit_tally_close(HaCommitTally *tally, HaFault *fault)
 
 	forget_commit(tally);
 	tdestroy(tally->open, free);
-	tdestroy(tally->names, free);
+	tdestroy(tally->names, free_name);
 	*tally = (HaCommitTally){0};
 	return ok;
 }

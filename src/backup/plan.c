@@ -297,6 +297,8 @@ ha_plan_make(HaPlan *plan, const HaCatalog *catalog, const HaTarget *target, HaF
 
 		if (!is_before(backup, &walk.target) || (catalog->sound_only && backup->bad_pages[0] != '\0'))
 			continue;
+		if (target->replays_from != 0 && backup->start_lsn > target->replays_from)
+			continue;
 		end = walk_from(&walk, backup, fault);
 		walk.until = backup->end_lsn;
 		if (end == HA_WAL_DAMAGED && (walk.target.kind != HA_TARGET_NAME || !fault->lasting || plan->damaged != NULL))

@@ -25,6 +25,7 @@ typedef struct HaTarget
 	const char *text; /* as it was given */
 	int64_t wall_us;
 	HaLsn lsn;
+	HaLsn replays_from; /* If this is not 0, a backup that starts later does not count. */
 } HaTarget;
 
 typedef struct HaPlan

@@ -171,7 +171,7 @@ lay_out_wal(const HaRestore *restore, const char *work, HaFault *fault)
 	const HaWalFolder *wal = &plan->catalog->wal;
 	uint32_t size = wal->files.segment_bytes;
 	HaScan scan = ha_plan_scan(plan);
-	HaLsn first = scan.own != NULL ? scan.own_end : plan->backup->start_lsn;
+	HaLsn first = scan.own != NULL && !restore->keeps_wal ? scan.own_end : plan->backup->start_lsn;
 	uint8_t *bytes = malloc(size);
 	bool ok = true;
 	HaReadahead ahead;

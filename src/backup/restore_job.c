@@ -343,15 +343,18 @@ prepare_sql(HaRestoreJob *job, const HaCatalog *catalog, HaTarget *target, HaFau
 	if (job->before_drop &&
 		!ha_drop_search(catalog, job->table, job->database, job->to != NULL ? target : NULL, &job->drop, fault))
 		return false;
+	job->undo.filter.table = job->table;
+	job->undo.filter.database = job->database;
 	if (job->undo_position != NULL && !ha_undo_find(&job->undo, catalog, fault))
 		return false;
 	if (job->to == NULL)
 	{
-		HaLsn lsn = job->before_drop ? job->drop.commit_lsn : job->undo.changes.until;
+		HaLsn lsn = job->before_drop ? job->drop.commit_lsn : job->undo.target_lsn;
 
 		position = ha_path(HA_LSN_FORMAT, HA_LSN_ARGS(lsn));
 		job->to = position.text;
-		*target = (HaTarget){.kind = HA_TARGET_LSN, .text = job->to, .lsn = lsn};
+		*target = (HaTarget){.kind = HA_TARGET_LSN, .text = job->to, .lsn = lsn, .replays_from = job->undo.replays_from};
+		job->restore.keeps_wal = job->undo.replays_from != 0;
 	}
 	if (job->data != NULL || job->dry_run)
 		return true;

@@ -1,6 +1,6 @@
 /*
  * restore_job.h: the steps of a restore: a data directory, a new cluster, or one table, as they were at some moment,
- * or the SQL that undoes a transaction.
+ * or the SQL that undoes transactions.
  *
  * It says what it will do before it writes anything. It never writes to a directory that is not empty.
  */

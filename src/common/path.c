@@ -27,7 +27,7 @@ ha_path_quoted(const char *word)
 	HaPath text = {"'"};
 	size_t used = 1;
 
-	if (word[strspn(word, plain)] == '\0')
+	if (word[0] != '\0' && word[strspn(word, plain)] == '\0')
 		return ha_path("%s", word);
 	for (; *word != '\0' && used + 6 < sizeof(text.text); word++)
 		used += (size_t) snprintf(text.text + used, 5, *word == '\'' ? "'\\''" : "%c", *word);

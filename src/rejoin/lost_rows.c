@@ -14,7 +14,8 @@
 #include "rows/export.h"
 #include "status/pure/event_catalog.h"
 
-#define LIMIT_US (10 * HA_SECOND_US)
+/* Row versions that were pruned are rebuilt from the WAL, which may have to be read back to a checkpoint. */
+#define LIMIT_US (30 * HA_SECOND_US)
 #define RECORDS_PER_LOOK 4096
 
 typedef struct Saving
@@ -22,6 +23,7 @@ typedef struct Saving
 	const HaLost *lost;
 	HaChanges changes;
 	HaExport export;
+	HaLsn from;
 	uint64_t records;
 } Saving;
 
@@ -50,7 +52,7 @@ find_beginning(Saving *saving)
 
 	for (HaLsn step = lost->segment_bytes;; step *= 2)
 	{
-		ha_changes_begin(&saving->changes, NULL, true);
+		ha_changes_begin_probe(&saving->changes);
 		ha_lost_read(lost, saving->export.data, from, visit, saving);
 		if (saving->changes.is_whole || from <= oldest || !is_in_time(saving, HA_FAULT_IGNORED))
 			return from;
@@ -59,24 +61,21 @@ find_beginning(Saving *saving)
 }
 
 static bool
+read_changes(void *self, HaFault *fault)
+{
+	Saving *saving = self;
+
+	ha_lost_read(saving->lost, saving->export.data, saving->from, visit, saving);
+	return is_in_time(saving, fault);
+}
+
+static bool
 write_changes(Saving *saving, HaFault *fault)
 {
-	HaPath path = ha_path("%s/changes", saving->export.work.text);
-	HaLsn from;
-	FILE *file;
-
 	ha_lost_add_commits(saving->lost, saving->export.data, &saving->changes);
-	from = find_beginning(saving);
-	if (!saving->changes.is_whole)
-		saving->export.warnings =
-			"the WAL of a long transaction may begin before the oldest file, so rows may be missing";
-	file = fopen(path.text, "we");
-	ha_changes_begin(&saving->changes, file, false);
-	if (file != NULL)
-		ha_lost_read(saving->lost, saving->export.data, from, visit, saving);
-	if (file == NULL || ferror(file) + (fclose(file) != 0) > 0)
-		return ha_file_fault(fault, HA_FILE_WRITE, path.text);
-	return is_in_time(saving, fault) && ha_changes_check(&saving->changes, fault);
+	saving->changes.sequences_from = saving->lost->fork;
+	saving->from = find_beginning(saving);
+	return ha_changes_write(&saving->changes, saving->export.work.text, read_changes, saving, fault);
 }
 
 static bool
@@ -149,7 +148,8 @@ HaEventRecord
 ha_lost_rows_save(const HaLost *lost, const HaLocal *local)
 {
 	char state[PATH_MAX] = "";
-	bool has_state = realpath(lost->state, state) != NULL;
+	char data[PATH_MAX] = "";
+	bool has_state = realpath(lost->state, state) != NULL && realpath(local->data, data) != NULL;
 	HaPath folder = ha_path("%s/lost/%s", state, lost->name);
 	HaPath path = ha_path("%s/" HA_LOST_ROWS_FILE, folder.text);
 	HaPath name = ha_path("lost commits %s", lost->name);
@@ -162,12 +162,13 @@ ha_lost_rows_save(const HaLost *lost, const HaLocal *local)
 								.major = local->major,
 								.data = local->data,
 								.work = ha_path("%s/export", state),
+								.wal = ha_path("%s/pg_wal", data),
+								.replayed = lost->end,
 								.deadline_us = ha_clock_now().mono_us + LIMIT_US,
 								.direction = HA_ROWS_REDO,
 								.changes = &saving.changes,
 								.name = name.text,
-								.title = title.text,
-								.warnings = ""}};
+								.title = title.text}};
 	HaFault fault;
 	bool ok = has_state ? save(&saving, folder.text, path.text, &fault) : ha_fault(&fault, NULL, "%s", strerror(errno));
 

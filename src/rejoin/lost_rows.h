@@ -9,7 +9,7 @@
 #include "rejoin/lost.h"
 
 /*
- * Starts the stopped data directory as a standby that nobody can reach, for at most 10 s. Returns the event that says
+ * Starts the stopped data directory as a standby that nobody can reach, for at most 30 s. Returns the event that says
  * what came of it. If that server crashes, the next call does not try again.
  */
 extern HaEventRecord ha_lost_rows_save(const HaLost *lost, const HaLocal *local);

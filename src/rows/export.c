@@ -81,7 +81,7 @@ start(const HaExport *export, const HaControl *control, HaTask *server)
 		ha_path("--max_locks_per_transaction=%u", (unsigned) control->max_locks),
 	};
 	HaPath order = ha_path(HA_EXPORT_VARIABLE "=" HA_EXPORT_FORMAT "%s", (int) export->direction,
-						   HA_LSN_ARGS(export->changes->until), work);
+						   HA_LSN_ARGS(export->replayed), work);
 	const char *const environment[] = {order.text, NULL};
 	const char *argv[ARGUMENTS_MAX] = {"postgres"};
 	size_t count = 1;
@@ -103,10 +103,12 @@ write_files(const HaExport *export, HaFault *fault)
 		ha_files_write_line(work, "hba", "local all all reject", fault) &&
 		ha_files_write_line(work, "ident", "", fault) &&
 		ha_files_write_line(export->data, HA_PGDATA_SIGNAL_STANDBY, "", fault);
+	HaPath link = ha_path("%s/wal", work);
 
+	ok = ok && (symlink(export->wal.text, link.text) == 0 || ha_file_fault(fault, HA_FILE_LINK, link.text));
 	for (size_t i = 0; ok && i < export->changes->databases.count; i++)
 	{
-		HaPath path = ha_path("%s/%u.wanted", work, (unsigned) export->changes->databases.id[i]);
+		HaPath path = ha_path("%s/%u.wanted", work, (unsigned) export->changes->databases.entry[i].id);
 
 		ok = mknod(path.text, S_IFREG | 0600, 0) == 0 || ha_file_fault(fault, HA_FILE_WRITE, path.text);
 	}

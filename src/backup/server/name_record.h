@@ -1,5 +1,6 @@
 /*
- * name_record.h: names in the WAL the tables that transactions write to, so that a backup server can list them.
+ * name_record.h: names in the WAL the tables that transactions write to, and the role and application of each commit,
+ * so that a backup server can list them.
  *
  * The first commit that writes to a table after the start of a checkpoint logs its file and its name. Every backup
  * begins with a checkpoint, so the WAL from there on names each file before a commit that has changed it.

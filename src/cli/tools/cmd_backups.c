@@ -6,9 +6,7 @@
 
 #include "cli/command.h"
 #include "cli/commands.h"
-#include "backup/commit_tally.h"
 #include "backup/drill.h"
-#include "backup/drop_search.h"
 #include "backup/generation.h"
 #include "backup/generation_choice.h"
 #include "backup/other_history.h"
@@ -20,9 +18,9 @@
 #include "common/clock.h"
 #include "common/moment.h"
 #include "common/process.h"
+#include "cli/tools/commit_list.h"
 #include "cli/tools/stanza_options.h"
 #include "backup/pgbackrest/pgbackrest.h"
-#include "common/typed_time.h"
 
 #define DRILLS_SHOWN 5
 #define GAP_WAIT_US (10 * HA_SECOND_US)
@@ -31,9 +29,7 @@ static struct
 {
 	const char *directory;
 	const char *programs;
-	const char *commits;
-	const char *until;
-	const char *table;
+	HaCommitList list;
 	const char *aside;
 	const char *system_id;
 	bool json;
@@ -47,12 +43,15 @@ static const HaOption options[] =
 	{{"dir", HA_OPTION_TEXT, &given.directory, "DIR", "the repository"},
 	 {"json", HA_OPTION_FLAG, &given.json, NULL, "print JSON"},
 	 {"verify", HA_OPTION_FLAG, &given.verify, NULL, "first read and check all backups and all WAL"},
-	 {"commits", HA_OPTION_TEXT, &given.commits, "TIME", "list the commits since this time, not the backups"},
+	 {"commits", HA_OPTION_TEXT, &given.list.since, "TIME", "list the commits since this time, not the backups"},
 	 {"aside", HA_OPTION_TEXT, &given.aside, "NAME",
 	  "use the WAL that was set aside in aside/NAME, or in\nthe directory NAME, where a member has kept it"},
-	 {"until", HA_OPTION_TEXT, &given.until, "TIME", "list commits up to this time"},
-	 {"table", HA_OPTION_TEXT, &given.table, "SCHEMA.TABLE",
+	 {"until", HA_OPTION_TEXT, &given.list.until, "TIME", "list commits up to this time"},
+	 {"table", HA_OPTION_TEXT, &given.list.filter.table, "SCHEMA.TABLE",
 	  "list only commits that changed this table; without\na time, only those that dropped or truncated it"},
+	 {"role", HA_OPTION_TEXT, &given.list.filter.role, "NAME", "list only commits of this role"},
+	 {"application", HA_OPTION_TEXT, &given.list.filter.application, "NAME",
+	  "list only commits with this application_name"},
 	 HA_STANZA_OPTIONS(given.stanza),
 	 HA_TIMELINE_OPTION(given.stanza),
 	 HA_SYSTEM_ID_OPTION(given.system_id),
@@ -265,169 +264,7 @@ verify_all(const HaCatalog *catalog, bool *well, HaFault *fault)
 	return true;
 }
 
-/* ---- Commits ---- */
-
-#define COMMIT_FORMAT "%-31s %10s %10s  %-*s  "
-#define CHANGES_COLUMNS 48
-#define DROPS_NAMED 10
-#define SEGMENTS_AFTER_UNTIL 2
-
-typedef struct Listing
-{
-	int64_t from_us;
-	int64_t until_us;
-	HaLsn until;
-	HaLsn late_end; /* where reading ends unless a commit before until_us comes first; 0 = the last commit was one */
-	HaTableName table;
-	HaPath similar;
-	HaDropTracker tracker;
-	HaCommitTally tally;
-	int printed;
-	bool has_unnamed; /* a commit has removed files, and names no table */
-} Listing;
-
-/*
- * Commits are not strictly in the order of their times, and a clock can be set back. So the segment after the first
- * late commit is read, too.
- */
-static bool
-wants_more(Listing *listing, const HaWalRecord *record)
-{
-	HaLsn size = repository.segment_bytes;
-
-	if (record->kind == HA_WAL_COMMIT && record->wall_us <= listing->until_us)
-		listing->late_end = 0;
-	else if (record->kind == HA_WAL_COMMIT && listing->late_end == 0)
-		listing->late_end = record->start - record->start % size + SEGMENTS_AFTER_UNTIL * size;
-	return record->end < listing->until && (listing->late_end == 0 || record->end < listing->late_end);
-}
-
-static bool
-print_commit(Listing *listing, const HaWalRecord *record)
-{
-	HaCommitTally *tally = &listing->tally;
-	const HaTableName *wanted = given.table != NULL ? &listing->table : NULL;
-	HaPath what = ha_drop_tracker_describe(&listing->tracker, wanted, DROPS_NAMED);
-	HaPath rows;
-
-	listing->has_unnamed |= record->removes_files && listing->tracker.committed_count == 0;
-	if (wanted != NULL && what.text[0] == '\0' && (given.commits[0] == '\0' || !ha_commit_tally_has(tally, wanted)))
-	{
-		ha_drop_search_note_similar(&listing->tracker, given.table, &listing->similar);
-		if (!ha_commit_tally_has(tally, wanted))
-			ha_commit_tally_note_similar(tally, given.table, &listing->similar);
-		return true;
-	}
-	rows = ha_commit_tally_describe(tally, wanted, what.text[0] == '\0');
-	if (tally->database_drop != 0)
-		what = ha_path("DROP DATABASE");
-	else if (what.text[0] == '\0' && record->removes_files)
-		what = ha_path("removed files");
-	if (tally->database_drop == 0 && rows.text[0] != '\0')
-		what = ha_path("%s%s%s", what.text, what.text[0] != '\0' ? "; " : "", rows.text);
-	listing->printed++;
-	return printf(COMMIT_FORMAT HA_LSN_FORMAT "\n", ha_moment_exact(record->wall_us).text,
-				  HA_ARG_INT(record->ended_xid), ha_moment_size(tally->bytes).text,
-				  ha_command_field_width(what.text, CHANGES_COLUMNS), what.text,
-				  HA_LSN_ARGS(tally->database_drop != 0 ? tally->database_drop : record->start)) > 0;
-}
-
-static bool
-list_commit(void *self, const HaWalRecord *record)
-{
-	Listing *listing = self;
-
-	if (!ha_drop_tracker_read(&listing->tracker, record) || !ha_commit_tally_read(&listing->tally, record))
-		return false;
-	if (record->kind == HA_WAL_COMMIT && record->wall_us >= listing->from_us && record->wall_us <= listing->until_us &&
-		!print_commit(listing, record))
-		return false;
-	return wants_more(listing, record);
-}
-
-static void
-tell_other_histories(const HaCatalog *catalog, const Listing *listing)
-{
-	json_t *rows = ha_other_histories(catalog);
-	const json_t *row;
-	size_t i;
-
-	json_array_foreach(rows, i, row)
-	{
-		if (ha_json_time(row, "from_time") <= listing->until_us && ha_json_time(row, "to_time") >= listing->from_us)
-			ha_command_say("not listed, because a recovery or a failover has abandoned them: %s",
-						   ha_other_history_describe(row).text);
-	}
-	json_decref(rows);
-}
-
-[[nodiscard]] static bool
-read_period(int64_t *from_us, int64_t *until_us, HaFault *fault)
-{
-	int64_t now_us = ha_clock_wall_us();
-
-	if (given.commits[0] != '\0' && !ha_typed_time_past(given.commits, now_us, from_us, fault))
-		return false;
-	if (given.until == NULL)
-		return true;
-	if (given.commits[0] == '\0')
-		return ha_typed_time_past(given.until, now_us, until_us, fault) &&
-			ha_typed_time_include_day(given.until, until_us, fault);
-	return ha_typed_time_end(given.until, now_us, *from_us, until_us, fault) &&
-		ha_typed_time_include_day(given.until, until_us, fault);
-}
-
-static bool
-list_commits(const HaCatalog *catalog, HaFault *fault)
-{
-	static Listing listing = {.until_us = INT64_MAX};
-	HaScan scan = {.visit = list_commit, .self = &listing};
-	const HaBackup *from = NULL;
-	bool is_name = given.table == NULL || ha_drop_search_parse_name(given.table, &listing.table, HA_FAULT_IGNORED);
-	bool ok;
-
-	if (!read_period(&listing.from_us, &listing.until_us, fault))
-		return false;
-	for (int i = 0; i < catalog->count; i++)
-	{
-		if (ha_backup_is_usable(&catalog->backup[i]) &&
-			(from == NULL || catalog->backup[i].ended_us <= listing.from_us))
-			from = &catalog->backup[i];
-	}
-	if (from == NULL)
-		return ha_fault(fault, NULL, "there is no usable backup");
-	if (listing.until_us < listing.from_us)
-		return ha_fault(fault, NULL, "--until is before --commits");
-	if (ha_repository_has_stanza(catalog->repository))
-		ha_command_say("only archived commits are listed; run pg_switch_wal() to archive the newest commits");
-	if (given.commits[0] != '\0' && listing.from_us < from->ended_us)
-		ha_command_say("nothing before %s can be restored, and earlier commits may be missing from this list",
-					   ha_moment_text(from->ended_us).text);
-	if (listing.from_us > ha_clock_wall_us())
-		ha_command_say("%s is in the future", ha_moment_text(listing.from_us).text);
-	else if (given.commits[0] != '\0')
-		ha_command_say("listing the commits since %s", ha_moment_text(listing.from_us).text);
-	tell_other_histories(catalog, &listing);
-	listing.until = ha_plan_horizon(catalog, from->end_lsn, listing.until_us);
-	scan.until_lsn = listing.until;
-	scan.until_us = listing.until_us;
-	printf(COMMIT_FORMAT "%s\n", "committed", "xid", "WAL", CHANGES_COLUMNS, "changes", "position");
-	ok = ha_plan_read(catalog, from, scan, from->start_lsn - from->start_lsn % repository.segment_bytes, fault);
-	if (!ha_drop_tracker_close(&listing.tracker, fault) || !ha_commit_tally_close(&listing.tally, fault) || !ok)
-		return false;
-	if (listing.printed == 0 && listing.similar.text[0] != '\0')
-		return ha_drop_search_refuse_similar(listing.similar.text, fault);
-	if (!is_name)
-		return ha_drop_search_parse_name(given.table, &listing.table, fault);
-	if (given.table != NULL && listing.printed == 0)
-		ha_command_say(
-			"%s%s",
-			given.commits[0] != '\0' ?
-				"no commit has changed this table in that time" :
-				"no DROP or TRUNCATE of this table was found; specify a time to list changes of its rows, too",
-			listing.has_unnamed ? "; " HA_DROP_SEARCH_UNNAMED : "");
-	return true;
-}
+/* ---- The command ---- */
 
 /* The option parser has no optional values, and would take the next option for the time. */
 static void
@@ -468,15 +305,17 @@ ha_cmd_backups(int argc, char **argv)
 	allow_commits_without_time(argc, argv);
 	if (!ha_command_read(&command, argc, argv, NULL, &code))
 		return code;
-	if (given.commits != NULL && given.commits[0] == '\0' && given.table == NULL)
+	if (given.list.since != NULL && given.list.since[0] == '\0' && given.list.filter.table == NULL)
 		return ha_command_misuse(&command, "--commits needs a time, or --table");
-	if (given.commits == NULL && given.table != NULL)
-		given.commits = "";
-	if (given.directory == NULL || (given.until != NULL && given.commits == NULL))
+	if ((given.list.filter.role != NULL || given.list.filter.application != NULL) && given.list.since == NULL)
+		return ha_command_misuse(&command, "--role and --application need --commits");
+	if (given.list.since == NULL && given.list.filter.table != NULL)
+		given.list.since = "";
+	if (given.directory == NULL || (given.list.until != NULL && given.list.since == NULL))
 		return ha_command_misuse(&command, given.directory == NULL ? "--dir is required" : "--until needs --commits");
 	given.aside = ha_repository_locate_aside(given.aside);
-	ok = open_repository(given.commits, &fault) && ha_repository_look_aside(&repository, given.aside, &fault);
-	if (ok && (given.verify || given.commits != NULL))
+	ok = open_repository(given.list.since, &fault) && ha_repository_look_aside(&repository, given.aside, &fault);
+	if (ok && (given.verify || given.list.since != NULL))
 		ha_repository_lock(&repository, HA_LOCK_READ, HA_DAY_US);
 	if (ok && given.verify)
 	{
@@ -487,7 +326,7 @@ ha_cmd_backups(int argc, char **argv)
 		ha_catalog_close(&catalog);
 	}
 	ok = ok && ha_catalog_open(&catalog, &repository, &fault) &&
-		(given.commits != NULL ? list_commits(&catalog, &fault) :
+		(given.list.since != NULL ? ha_commit_list_print(&given.list, &catalog, &fault) :
 								 (windows = read_settled_windows(&catalog, &fault)) != NULL);
 	code = !ok ? ha_command_fail(&command, &fault) : windows == NULL ? HA_EXIT_OK : show_catalog(&catalog, windows);
 	ha_catalog_close(&catalog);

@@ -34,7 +34,12 @@ static const HaOption options[] =
 	 {"before-drop", HA_OPTION_FLAG, &given.before_drop, NULL,
 	  "find the table's DROP or TRUNCATE, and print SQL\nthat puts the table back; --to is optional"},
 	 {"undo", HA_OPTION_TEXT, &given.undo_position, "POSITION",
-	  "print SQL that reverses the transaction at this\nposition of backups --commits; needs only --dir"},
+	  "print SQL that reverses the transaction at this\n"
+	  "position of backups --commits, or those in the range\n"
+	  "FIRST..LAST; with --table, those that changed it"},
+	 {"role", HA_OPTION_TEXT, &given.undo.filter.role, "NAME", "with --undo: only the commits of this role"},
+	 {"application", HA_OPTION_TEXT, &given.undo.filter.application, "NAME",
+	  "with --undo: only those with this application_name"},
 	 {"database", HA_OPTION_TEXT, &given.database, "NAME", "the table's database, if the name is ambiguous"},
 	 {"as-cluster", HA_OPTION_FLAG, &given.as_cluster, NULL,
 	  "start the server as the first member of a new cluster;\nmore options of create may follow --"},
@@ -96,12 +101,15 @@ undo_misuse(void)
 {
 	if (given.directory == NULL)
 		return "--undo needs --dir";
-	if (given.to != NULL || given.table != NULL || given.restore.use != HA_RESTORE_COPY || given.sends_archive ||
+	if (given.to != NULL || given.before_drop || given.restore.use != HA_RESTORE_COPY || given.sends_archive ||
 		given.wal != NULL)
-		return "--undo reverses a whole transaction, and cannot be used with --to, --table or the options for a server";
-	return ha_pgdata_lsn(given.undo_position, &given.undo.position) ?
-		NULL :
-		"--undo takes a position such as 0/5A3C9E8, from the last column of pg_haops backups --commits TIME";
+		return "--undo cannot be used with --to, --before-drop or the options for a server";
+	if (!ha_undo_parse_range(&given.undo, given.undo_position))
+		return "--undo takes a position such as 0/5A3C9E8, or a range such as 0/5A3C9E8..0/5F01D20, from the last "
+			   "column of pg_haops backups --commits TIME";
+	if (given.undo.first > given.undo.last)
+		return "the range of --undo must begin with the earlier position";
+	return NULL;
 }
 
 static bool
@@ -120,8 +128,10 @@ check_given(void)
 			 (given.directory == NULL || (given.to == NULL && !given.before_drop) ||
 			  (given.data == NULL && !given.dry_run && given.table == NULL)))
 		ha_command_misuse(&command, "--dir, --to and --data are required");
-	else if (given.database != NULL && given.table == NULL)
-		ha_command_misuse(&command, "--database requires --table");
+	else if (given.database != NULL && given.table == NULL && given.undo_position == NULL)
+		ha_command_misuse(&command, "--database requires --table or --undo");
+	else if ((given.undo.filter.role != NULL || given.undo.filter.application != NULL) && given.undo_position == NULL)
+		ha_command_misuse(&command, "--role and --application require --undo");
 	else if (cluster_misuse() != NULL)
 		ha_command_misuse(&command, "%s", cluster_misuse());
 	else

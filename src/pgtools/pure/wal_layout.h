@@ -68,9 +68,12 @@ typedef struct HaWalRecordHeader
 #define MANAGER_STANDBY 8
 #define MANAGER_HEAP2 9
 #define MANAGER_HEAP 10
+#define MANAGER_SEQUENCE 15
 
 #define INFO_OF_MANAGER 0xF0
 #define INFO_OPERATION 0x70
+#define INFO_SHUTDOWN 0x00
+#define SHUTDOWN_NEXT_XID_AT(magic) ((magic) > MAGIC_18 ? 32 : 24)
 #define INFO_NOOP 0x20
 #define INFO_SWITCH 0x40
 #define INFO_RESTORE_POINT 0x70

@@ -223,6 +223,16 @@ describe_transaction_end(HaWalReader *reader, const HaWalRecordHeader *header, H
 	record->removes_files = (parts & PART_FILES) != 0;
 }
 
+/* The checkpoint has the xid with its epoch. */
+static uint32_t
+shutdown_next_xid(HaWalReader *reader)
+{
+	uint64_t full_xid;
+
+	memcpy(&full_xid, main_data(reader) + SHUTDOWN_NEXT_XID_AT(reader->magic), sizeof(full_xid));
+	return (uint32_t) full_xid;
+}
+
 static void
 describe_own(HaWalReader *reader, HaWalRecord *record)
 {
@@ -240,6 +250,11 @@ describe_own(HaWalReader *reader, HaWalRecord *record)
 		record->kind = HA_WAL_TABLE_NAME;
 		memcpy(&record->table, rest, sizeof(record->table));
 		record->name = rest + sizeof(record->table);
+	}
+	else if (strcmp(head, HA_WAL_AUTHOR_HEAD) == 0)
+	{
+		record->kind = HA_WAL_AUTHOR;
+		record->name = rest;
 	}
 	else if (strcmp(head, HA_WAL_INTERNAL_TEXT) == 0)
 		record->kind = HA_WAL_INTERNAL;
@@ -295,6 +310,16 @@ describe(HaWalReader *reader, const HaWalRecordHeader *header, HaWalRecord *reco
 	{
 		record->kind = HA_WAL_RUNNING;
 		memcpy(&record->next_xid, main_data(reader) + RUNNING_NEXT_XID_AT, sizeof(record->next_xid));
+	}
+	else if (header->manager == MANAGER_XLOG && info == INFO_SHUTDOWN)
+	{
+		record->kind = HA_WAL_RUNNING;
+		record->next_xid = shutdown_next_xid(reader);
+	}
+	else if (header->manager == MANAGER_SEQUENCE)
+	{
+		record->kind = HA_WAL_SEQUENCE;
+		(void) read_blocks(reader, record);
 	}
 	else if (header->manager == MANAGER_DATABASE && info == INFO_DATABASE_DROP)
 		record->kind = HA_WAL_DATABASE_DROP;

@@ -37,6 +37,9 @@ typedef struct HaWalTableDrop
 /* The head of an XLOG_NOOP record that names the table whose rows a file holds. */
 #define HA_WAL_TABLE_NAME_HEAD "pg_haops table 1"
 
+/* The head of an XLOG_NOOP record before a commit. The session's role and application follow, each with a zero byte. */
+#define HA_WAL_AUTHOR_HEAD "pg_haops by 1"
+
 /* Lower numbers are those of the catalogs' files. */
 #define HA_WAL_FIRST_USER_FILE 16384
 
@@ -50,7 +53,8 @@ typedef struct HaWalRelation
 
 /*
  * This follows that head. Then come the names of the database, the schema and the table, and those of the schema and
- * the table at the root of its partition tree, each with a zero byte.
+ * the table at the root of its partitions or its inheritance, each with a zero byte. From 1.4 on, the schemas and names
+ * of the table and of all its ancestors come last.
  */
 typedef struct HaWalTableName
 {
@@ -92,9 +96,11 @@ typedef enum HaWalKind
 	HA_WAL_DATABASE_DROP,
 	HA_WAL_ABORT,
 	HA_WAL_TABLE_DROP, /* the name is the first of its three */
-	HA_WAL_TABLE_NAME, /* The name is the first of its five. */
+	HA_WAL_TABLE_NAME, /* The name is the first of its names. */
+	HA_WAL_AUTHOR,	   /* The name is that of the role. */
 	HA_WAL_ROWS,
 	HA_WAL_FILE_CREATE,
+	HA_WAL_SEQUENCE,
 	HA_WAL_RUNNING /* Each checkpoint, and the background writer, logs which transactions are running. */
 } HaWalKind;
 
@@ -114,7 +120,7 @@ typedef struct HaWalRecord
 	uint32_t subxid_count;	/* A commit or an abort also ends these subtransactions; see ha_wal_subxid(). */
 	const uint8_t *subxids; /* This is NULL if the record was too long for the reader. */
 	uint32_t next_xid;		/* At a record of the kind HA_WAL_RUNNING, this xid had not been assigned yet. */
-	HaWalRelation relation; /* The kinds HA_WAL_ROWS and HA_WAL_FILE_CREATE have a relation. */
+	HaWalRelation relation; /* Rows, a created file and a sequence have a relation. */
 	HaWalRows rows;
 	HaWalTableName table;
 } HaWalRecord;

@@ -18,12 +18,13 @@ END $$;
 GRANT EXECUTE ON FUNCTION pg_temp.haops_bisect TO PUBLIC;
 
 -- An UPDATE cannot exchange the keys of two rows or set an identity column. If the three plain statements fail, the
--- updated rows are therefore deleted, and inserted again.
+-- updated rows are therefore deleted, and inserted again. That needs the whole table, because a writer that waits for
+-- such a row would take it for deleted.
 CREATE FUNCTION pg_temp.haops_apply(item pg_temp.haops_table) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
   target regclass := item.name::regclass;
   planned text := format('pg_temp.haops_plan_%s p WHERE t.tableoid = p.relation AND t.ctid = p.spot AND', item.number);
-  updates text := 'p.action = ''update'' AND p.target OPERATOR(pg_catalog.<>) p.present';
+  updates text := 'p.action = ''update''';
   merged text := 'CASE WHEN p.target[%s] IS DISTINCT FROM p.present[%1$s] THEN p.target[%1$s]::%s ELSE %s.%I END';
   inserts text;
   assignments text;
@@ -42,6 +43,7 @@ BEGIN
       CASE WHEN item.adds_or_removes
         THEN format('%shaops_plan_%s p WHERE action = ''insert'';', inserts, item.number) END));
   EXCEPTION WHEN integrity_constraint_violation OR generated_always THEN
+    EXECUTE format('LOCK TABLE %s IN EXCLUSIVE MODE', pg_temp.haops_only(target));
     SELECT format('INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %s FROM (SELECT *, line::%1$s AS t'
         ' FROM pg_temp.haops_lines_%4$s WHERE line IS NOT NULL AND id BETWEEN $1 AND $2 OFFSET 0) p', target,
         string_agg(quote_ident(attname), ', ' ORDER BY attnum), string_agg(CASE WHEN differs
@@ -68,16 +70,18 @@ LANGUAGE sql AS $$
   JOIN pg_temp.haops_column ON number = wanted AND name = attname WHERE attrelid = side
 $$;
 
--- This function removes from haops_key the keys that one side of a foreign key has, or those that it lacks.
+-- This function removes from haops_key the keys that one side of a foreign key has, or those that it lacks. A row
+-- that has a key is locked, as PostgreSQL's own check does it.
 CREATE FUNCTION pg_temp.haops_sift(side regclass, columns smallint[], removes_found boolean) RETURNS void
 LANGUAGE plpgsql AS $$
 BEGIN
   IF EXISTS (TABLE pg_temp.haops_key) THEN
     ANALYZE pg_temp.haops_key (id);
-    PERFORM pg_temp.haops_take(side);
+    PERFORM pg_temp.haops_take(side, false, false);
     PERFORM pg_temp.haops_as_owner(side, format('DELETE FROM pg_temp.haops_key k WHERE %s EXISTS (SELECT FROM %s t'
-        ' WHERE %s)', CASE WHEN NOT removes_found THEN 'NOT' END, pg_temp.haops_only(side),
-        string_agg(pg_temp.haops_equals(side, attname, format('k.value[%s]', n)), ' AND ')))
+        ' WHERE %s %s)', CASE WHEN NOT removes_found THEN 'NOT' END, pg_temp.haops_only(side),
+        string_agg(pg_temp.haops_equals(side, attname, format('k.value[%s]', n)), ' AND '),
+        CASE WHEN removes_found THEN 'FOR KEY SHARE' END))
       FROM unnest(columns) WITH ORDINALITY k (attnum, n) JOIN pg_attribute USING (attnum) WHERE attrelid = side;
   END IF;
 END $$;
@@ -108,10 +112,11 @@ BEGIN
       link.number, CASE WHEN link.is_child THEN link.new_key ELSE link.old_key END, link.old_key, link.new_key);
     IF link.is_child AND link.parent IS NOT NULL THEN
       EXECUTE format('INSERT INTO pg_temp.haops_refused SELECT %s, id, %L FROM pg_temp.haops_key WHERE value IN'
-        ' (SELECT %s FROM pg_temp.haops_plan_%s WHERE expected IS NULL AND NOT is_unsure'
-        ' AND action NOT IN (''insert'', ''none''))', link.number,
+        ' (SELECT %s FROM pg_temp.haops_plan_%s WHERE action = ''conflict'' AND %3$s <> %5$s)',
+        link.number,
         format('it refers to a row of %s that has a conflict', link.confrelid::regclass),
-        pg_temp.haops_key_of(link.parent, link.confrelid, link.confkey, 'wanted'), link.parent);
+        pg_temp.haops_key_of(link.parent, link.confrelid, link.confkey, 'wanted'), link.parent,
+        pg_temp.haops_key_of(link.parent, link.confrelid, link.confkey, 'expected'));
     END IF;
     PERFORM pg_temp.haops_sift(link.confrelid, link.confkey, true);
     IF NOT link.is_child THEN
@@ -137,11 +142,11 @@ BEGIN
         JOIN pg_temp.haops_table t ON t.name::regclass = coalesce(pg_partition_root(side), side)
         JOIN pg_temp.haops_column k ON k.number = t.number AND k.name = attname
         WHERE attgenerated <> '' OR is_new OR confmatchtype = 'f' AND cardinality(conkey) > 1) LOOP
-    PERFORM pg_temp.haops_take(link.conrelid);
+    PERFORM pg_temp.haops_take(link.conrelid, false, false);
     PERFORM pg_temp.haops_as_owner(link.conrelid, format('INSERT INTO pg_temp.haops_key SELECT 0, ARRAY[%s] FROM %s t'
-        ' WHERE pg_catalog.num_nulls(%s) < %s AND (%L OR pg_catalog.age(t.xmin) <= 0)', string_agg(format(
-          'CASE pg_catalog.num_nulls(t.%1$I) WHEN 0 THEN pg_catalog.concat(t.%1$I) COLLATE "default" END', attname),
-          ', ' ORDER BY n), pg_temp.haops_only(link.conrelid), string_agg(format('t.%I', attname), ', '),
+        ' WHERE pg_catalog.num_nulls(%s) < %s AND (%L OR pg_catalog.age(t.xmin) <= 0)',
+        string_agg(pg_temp.haops_text_of(link.conrelid::regclass, attname), ', ' ORDER BY n),
+        pg_temp.haops_only(link.conrelid), string_agg(format('t.%I', attname), ', '),
         CASE link.confmatchtype WHEN 'f' THEN count(*) ELSE 1 END, link.convalidated))
       FROM unnest(link.conkey) WITH ORDINALITY k (attnum, n) JOIN pg_attribute USING (attnum)
       WHERE attrelid = link.conrelid;

@@ -1,6 +1,25 @@
 -- Each statement on a user's table runs as that table's owner (run_as.sql). The superuser only works on temporary
 -- tables of its own, which hold nothing but text.
-CREATE TEMP TABLE haops_taken (id regclass, back text);
+CREATE TEMP TABLE haops_taken (id regclass, is_exclusive boolean, back text);
+
+-- This function writes the characters that the client's encoding lacks as their bytes, as in E'\xF0\x9F\x98\x80'.
+CREATE FUNCTION pg_temp.haops_escape(value text) RETURNS text LANGUAGE plpgsql STABLE AS $$
+BEGIN
+  PERFORM convert_to(value, pg_client_encoding());
+  RETURN value;
+EXCEPTION WHEN untranslatable_character OR character_not_in_repertoire THEN
+  IF length(value) = 1 THEN
+    RETURN regexp_replace(upper(encode(convert_to(value, getdatabaseencoding()), 'hex')), '..', '\\x\&', 'g');
+  END IF;
+  RETURN pg_temp.haops_escape(left(value, length(value) / 2)) || pg_temp.haops_escape(right(value, -(length(value) / 2)));
+END $$;
+CREATE FUNCTION pg_temp.haops_readable(value text) RETURNS text STABLE RETURN CASE
+  WHEN value IS NULL OR pg_client_encoding() = getdatabaseencoding() OR value !~ '[^\x01-\x7F]' THEN value
+  ELSE pg_temp.haops_escape(value) END;
+
+CREATE FUNCTION pg_temp.haops_advice() RETURNS text STABLE
+RETURN 'Nothing was changed in this database. Make the table as it was after the commits that the summary names, or'
+  ' delete its section from the file.';
 
 CREATE FUNCTION pg_temp.haops_as_owner(target regclass, statement text) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
@@ -18,22 +37,19 @@ AS $$ SELECT concat(CASE relkind WHEN 'r' THEN 'ONLY ' END, target) FROM pg_clas
 CREATE FUNCTION pg_temp.haops_tree(target regclass) RETURNS SETOF regclass LANGUAGE sql
 AS $$ SELECT target UNION SELECT relid FROM pg_partition_tree(target) $$;
 
--- This function keeps writers away from a table. The replica role stops most triggers and rules; the others are turned
--- off here. It would also stop the triggers that check deferrable keys, so those are turned on.
-CREATE FUNCTION pg_temp.haops_take(target regclass) RETURNS void LANGUAGE plpgsql AS $$
+-- This function prepares a table to be read or written. The replica role stops most triggers and rules; the others are
+-- turned off here. It would also stop the triggers that check deferrable keys, so those are turned on.
+CREATE FUNCTION pg_temp.haops_take(target regclass, is_written boolean, is_exclusive boolean) RETURNS void
+LANGUAGE plpgsql AS $$
 DECLARE
   item record;
 BEGIN
   IF target IN (SELECT id FROM pg_temp.haops_taken) THEN
     RETURN;
   END IF;
-  BEGIN
-    EXECUTE format('LOCK TABLE %s IN EXCLUSIVE MODE', pg_temp.haops_only(target));
-  EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
-    RAISE 'could not lock table %, because another transaction is using it', target USING ERRCODE = SQLSTATE,
-      HINT = 'Nothing was changed in this database. Load the file again when that transaction has ended.';
-  END;
-  INSERT INTO pg_temp.haops_taken VALUES (target, NULL);
+  EXECUTE format('LOCK TABLE %s IN %s MODE', pg_temp.haops_only(target),
+    CASE WHEN is_exclusive THEN 'EXCLUSIVE' ELSE 'ROW SHARE' END);
+  INSERT INTO pg_temp.haops_taken VALUES (target, is_exclusive, NULL);
   PERFORM pg_temp.haops_check_partition(r.relowner, t.id::text, p.relowner,
       'Nothing was changed in this database. Set the same owner for the table and its partitions.')
     FROM pg_temp.haops_tree(target) t (id), pg_class p, pg_class r WHERE p.oid = t.id AND r.oid = target;
@@ -43,20 +59,31 @@ BEGIN
           FROM pg_trigger
         UNION ALL SELECT ev_class, format('RULE %I', rulename), ev_enabled, false
           FROM pg_rewrite) t (id, what, state, checks_key)
-      WHERE id IN (SELECT pg_temp.haops_tree(target))
+      WHERE is_written AND id IN (SELECT pg_temp.haops_tree(target))
       AND CASE WHEN checks_key THEN state = 'O' ELSE state IN ('A', 'R') END
       UNION ALL SELECT oid, 'NO FORCE ROW LEVEL SECURITY', 'FORCE ROW LEVEL SECURITY' FROM pg_class
       WHERE oid = target AND relforcerowsecurity LOOP
     EXECUTE format('ALTER TABLE ONLY %s %s', item.id::regclass, item.action);
-    INSERT INTO pg_temp.haops_taken VALUES (target, format('ALTER TABLE ONLY %s %s', item.id::regclass, item.back));
+    INSERT INTO pg_temp.haops_taken (id, back)
+      VALUES (target, format('ALTER TABLE ONLY %s %s', item.id::regclass, item.back));
   END LOOP;
 END $$;
 
--- This function returns the condition that a column of the row t equals a text. The operator is the one of its type.
-CREATE FUNCTION pg_temp.haops_equals(target regclass, wanted name, value text) RETURNS text LANGUAGE sql AS $$
-  SELECT format('t.%I OPERATOR(%s.=) (%s)::%s', attname, coalesce((SELECT oprnamespace::regnamespace::text
-      FROM pg_opclass c JOIN pg_amop a ON amopfamily = opcfamily JOIN pg_operator o ON o.oid = amopopr
-      WHERE opcdefault AND opcintype IN (t.oid, t.typbasetype) AND oprname = '=' AND oprleft = opcintype
-      AND oprright = opcintype LIMIT 1), 'pg_catalog'), value, format_type(atttypid, -1))
-  FROM pg_attribute JOIN pg_type t ON t.oid = atttypid WHERE attrelid = target AND attname = wanted
-$$;
+-- The order is random, because only the one in which the application uses the tables may get all locks. An owner who
+-- may not update a table cannot lock its rows either.
+CREATE FUNCTION pg_temp.haops_take_all(is_exclusive boolean) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+  item record;
+BEGIN
+  FOR item IN SELECT name, c.oid, relowner, bool_or(is_altered) AS is_altered
+      FROM (SELECT name, false FROM pg_temp.haops_section UNION SELECT name, true FROM pg_temp.haops_statement)
+        t (name, is_altered)
+      LEFT JOIN pg_class c ON c.oid = to_regclass(name) AND relkind IN ('r', 'p')
+      GROUP BY 1, 2, 3 ORDER BY bool_or(relispartition), random() LOOP
+    IF item.oid IS NULL THEN
+      RAISE 'table % does not exist', item.name USING ERRCODE = 'undefined_table', HINT = pg_temp.haops_advice();
+    END IF;
+    PERFORM pg_temp.haops_take(item.oid::regclass, true,
+      is_exclusive OR item.is_altered OR NOT has_table_privilege(item.relowner, item.oid, 'UPDATE'));
+  END LOOP;
+END $$;

@@ -1,111 +1,169 @@
 -- This part finds the present row for each change, and decides what becomes of it.
+--
+-- A row can have several steps. The first one finds the row, and each further one begins with what the one before has
+-- left. The table then gets one change for each row. The bodies of these functions are parsed now, so the search path
+-- of a table's owner does not matter.
 CREATE TEMP TABLE haops_refused (number integer, id integer, reason text);
 GRANT INSERT ON pg_temp.haops_refused TO PUBLIC;
 
--- The columns of foreign keys are added to those of the file, so that each key can be checked as a whole. So are
--- columns that are new, because a row in which they were set must not be deleted.
-CREATE FUNCTION pg_temp.haops_check_columns(item pg_temp.haops_table) RETURNS void LANGUAGE plpgsql AS $$
-DECLARE
-  target regclass := (SELECT oid FROM pg_class WHERE oid = to_regclass(item.name) AND relkind IN ('r', 'p'));
-  advice text := 'Nothing was changed in this database. Make the table as it was after the commits that the summary'
-    ' names, or delete its section from the file.';
-  missing record;
-BEGIN
-  IF target IS NULL THEN
-    RAISE 'table % does not exist', item.name USING ERRCODE = 'undefined_table', HINT = advice;
-  END IF;
-  PERFORM pg_temp.haops_take(target);
-  FOR missing IN SELECT * FROM pg_temp.haops_column c WHERE number = item.number AND NOT EXISTS (SELECT
-      FROM pg_attribute WHERE attrelid = target AND attname = name AND format_type(atttypid, -1) = type
-      AND attgenerated = '') LOOP
-    RAISE 'table % has no column % of type %', item.name, quote_ident(missing.name), missing.type
-      USING ERRCODE = 'undefined_column', HINT = advice;
-  END LOOP;
-  INSERT INTO pg_temp.haops_column (number, place, name, is_new, initial)
-    SELECT item.number, row_number() OVER () + (SELECT count(*) FROM pg_temp.haops_column WHERE number = item.number),
-      attname, item.adds_or_removes AND attgenerated = '', (SELECT max((m.attmissingval::text::text[])[1])
-        FROM pg_attribute m WHERE m.attrelid IN (SELECT pg_temp.haops_tree(target)) AND m.attname = a.attname)
-    FROM pg_attribute a WHERE attrelid = target AND attnum > 0 AND NOT attisdropped
-    AND attname NOT IN (SELECT name FROM pg_temp.haops_column WHERE number = item.number)
-    AND (item.adds_or_removes AND attgenerated = '' OR attname IN (SELECT k.attname
-      FROM pg_constraint, LATERAL (VALUES (conrelid, conkey), (confrelid, confkey)) side (id, columns), pg_attribute k
-      WHERE contype = 'f' AND id IN (SELECT pg_temp.haops_tree(target)) AND k.attrelid = id
-      AND k.attnum = ANY (columns)));
-END $$;
+-- This function returns the places of the values that a step would set, but that are not as it expects them.
+CREATE FUNCTION pg_temp.haops_changed(state text[], expected text[], wanted text[]) RETURNS integer[] IMMUTABLE
+RETURN ARRAY(SELECT i FROM generate_subscripts(expected, 1) i
+  WHERE expected[i] IS DISTINCT FROM wanted[i] AND state[i] IS DISTINCT FROM expected[i] ORDER BY i);
 
--- Values are compared as text, which every type has. Equal rows of a table without a key are paired by their numbers.
-CREATE FUNCTION pg_temp.haops_find(item pg_temp.haops_table, saved_count integer) RETURNS void LANGUAGE plpgsql AS $$
+CREATE FUNCTION pg_temp.haops_merge(state text[], expected text[], wanted text[]) RETURNS text[] IMMUTABLE
+RETURN ARRAY(SELECT CASE WHEN i <= cardinality(expected) AND state[i] IS NOT DISTINCT FROM expected[i]
+  THEN wanted[i] ELSE state[i] END FROM generate_subscripts(state, 1) i ORDER BY i);
+
+-- This function returns the row after a step. An update changes only the values that are still as expected.
+CREATE FUNCTION pg_temp.haops_after(state text[], expected text[], wanted text[], has_new_values boolean)
+RETURNS text[] IMMUTABLE RETURN CASE
+  WHEN expected IS NULL THEN coalesce(state, wanted)
+  WHEN state IS NULL THEN NULL
+  WHEN wanted IS NULL THEN CASE WHEN has_new_values OR state[:cardinality(expected)] <> expected THEN state END
+  WHEN state[:cardinality(expected)] = expected THEN wanted || state[cardinality(expected) + 1:]
+  ELSE pg_temp.haops_merge(state, expected, wanted) END;
+
+-- This function returns the conflict of a step, or NULL. A value that is already the wanted one is a conflict, because
+-- another change, such as n = n + 1, has made it so. For a lost commit, so is a row that is already there or gone.
+CREATE FUNCTION pg_temp.haops_judge(state text[], expected text[], wanted text[], has_new_values boolean,
+  has_key boolean, is_redo boolean) RETURNS text IMMUTABLE RETURN CASE
+  WHEN expected IS NULL AND (state IS NULL OR NOT is_redo AND state[:cardinality(wanted)] = wanted) THEN NULL
+  WHEN expected IS NULL THEN 'the key is in use'
+  WHEN state IS NULL AND NOT has_key THEN 'the row has been changed or deleted since'
+  WHEN state IS NULL AND wanted IS NULL AND NOT is_redo THEN NULL
+  WHEN state IS NULL THEN 'the row has been deleted since, or has another key'
+  WHEN state[:cardinality(expected)] = expected AND NOT (wanted IS NULL AND has_new_values) THEN NULL
+  WHEN wanted IS NULL THEN 'the row has been changed since, so it is not deleted'
+  WHEN cardinality(pg_temp.haops_changed(state, expected, wanted)) > 0 THEN 'the value has been changed since' END;
+GRANT EXECUTE ON FUNCTION pg_temp.haops_changed, pg_temp.haops_merge, pg_temp.haops_after, pg_temp.haops_judge
+  TO PUBLIC;
+
+-- This function returns the query that finds and locks the row of each first step. Values are compared as text, which
+-- every type has. Equal rows of a table without a key are paired by their numbers.
+CREATE FUNCTION pg_temp.haops_finder(item pg_temp.haops_table) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
   target regclass := item.name::regclass;
-  present text := (SELECT format('ARRAY[%s]::text[] COLLATE "default"', string_agg(format(
-      'CASE pg_catalog.num_nulls(t.%1$I) WHEN 0 THEN pg_catalog.concat(t.%1$I) COLLATE "default" END', name), ', '
-      ORDER BY place)) FROM pg_temp.haops_column WHERE number = item.number);
-  same_key text := (SELECT string_agg(pg_temp.haops_equals(target, name,
-      format('coalesce(r.expected[%1$s], r.wanted[%1$s])', place)), ' AND ')
-    FROM pg_temp.haops_column WHERE number = item.number AND place <= item.key_count);
+  steps text := format('(SELECT * FROM pg_temp.haops_rows_%s WHERE previous = 0)', item.number);
+  locking text := (SELECT 'FOR NO KEY UPDATE OF t' FROM pg_temp.haops_taken WHERE id = target AND NOT is_exclusive);
+  present text;
+  same_key text;
+  saved_count integer;
+BEGIN
+  SELECT format('ARRAY[%s]::text[] COLLATE "default"',
+      string_agg(pg_temp.haops_text_of(target, name), ', ' ORDER BY place)),
+    string_agg(pg_temp.haops_equals(target, name, format('coalesce(r.expected[%1$s], r.wanted[%1$s])', place)), ' AND ')
+      FILTER (WHERE place <= item.key_count), count(type)
+    INTO present, same_key, saved_count FROM pg_temp.haops_column WHERE number = item.number;
+  IF same_key IS NOT NULL THEN
+    RETURN format('SELECT r.*, relation, spot, present FROM %1$s r LEFT JOIN (SELECT r.id, t.tableoid AS relation,'
+      ' t.ctid AS spot, %3$s AS present FROM %1$s r JOIN %2$s t ON %4$s %5$s) t USING (id)',
+      steps, pg_temp.haops_only(target), present, same_key, locking);
+  END IF;
+  RETURN format('WITH t AS (SELECT *, pg_catalog.row_number() OVER (PARTITION BY line ORDER BY spot DESC) AS twin'
+    ' FROM (SELECT *, pg_catalog.concat(present[:%4$s]) COLLATE "C" AS line'
+    ' FROM (SELECT t.tableoid AS relation, t.ctid AS spot, %3$s AS present FROM %2$s t'
+    ' WHERE EXISTS (SELECT FROM %1$s r WHERE expected IS NOT NULL)'
+    ' AND pg_catalog.concat((%3$s)[:%4$s]) COLLATE "C" IN (SELECT pg_catalog.concat(r.expected) FROM %1$s r) %5$s) t) t)'
+    ' SELECT id, previous, commit, expected, wanted, relation, spot, present FROM (SELECT *,'
+    ' pg_catalog.concat(expected) COLLATE "C" AS line, pg_catalog.row_number()'
+    ' OVER (PARTITION BY pg_catalog.concat(expected) COLLATE "C" ORDER BY id) AS twin FROM %1$s r) r'
+    ' LEFT JOIN t USING (line, twin)', steps, pg_temp.haops_only(target), present, saved_count, locking);
+END $$;
+
+CREATE FUNCTION pg_temp.haops_find(item pg_temp.haops_table) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+  target regclass := item.name::regclass;
   has_doubles boolean;
+  has_commits boolean;
 BEGIN
   EXECUTE format('CREATE TEMP TABLE haops_found_%1$s (LIKE pg_temp.haops_rows, relation oid, spot tid, present text[]);'
     ' GRANT SELECT ON pg_temp.haops_rows_%1$s TO %2$s; GRANT INSERT ON pg_temp.haops_found_%1$s TO %2$s;'
-    ' ANALYZE pg_temp.haops_rows_%1$s (is_unsure)', item.number,
+    ' ANALYZE pg_temp.haops_rows_%1$s (id, previous)', item.number,
     (SELECT relowner::regrole FROM pg_class WHERE oid = target));
-  PERFORM pg_temp.haops_as_owner(target, format('INSERT INTO pg_temp.haops_found_%1$s ' || CASE WHEN same_key IS NULL
-    THEN 'WITH t AS (SELECT *, pg_catalog.row_number() OVER (PARTITION BY line ORDER BY spot DESC) AS twin'
-      ' FROM (SELECT *, pg_catalog.concat(present[:%5$s]) COLLATE "C" AS line'
-      ' FROM (SELECT t.tableoid AS relation, t.ctid AS spot, %3$s AS present FROM %2$s t'
-      ' WHERE EXISTS (SELECT FROM pg_temp.haops_rows_%1$s WHERE expected IS NOT NULL) OFFSET 0) t) t'
-      ' WHERE line IN (SELECT pg_catalog.concat(expected) FROM pg_temp.haops_rows_%1$s))'
-      ' SELECT id, expected, wanted, is_unsure, relation, spot, present FROM (SELECT *,'
-      ' pg_catalog.concat(expected) COLLATE "C" AS line, pg_catalog.row_number()'
-      ' OVER (PARTITION BY pg_catalog.concat(expected) COLLATE "C") AS twin FROM pg_temp.haops_rows_%1$s) r'
-      ' LEFT JOIN t USING (line, twin)'
-    ELSE 'SELECT r.*, t.tableoid, t.ctid, CASE WHEN t.ctid IS NOT NULL THEN %3$s END'
-      ' FROM pg_temp.haops_rows_%1$s r LEFT JOIN %2$s t ON %4$s' END,
-    item.number, pg_temp.haops_only(target), present, same_key, saved_count));
-  EXECUTE format('SELECT (SELECT count(*) FROM pg_temp.haops_found_%1$s) <> count(*) FROM pg_temp.haops_rows_%1$s',
-    item.number) INTO has_doubles;
+  PERFORM pg_temp.haops_as_owner(target,
+    format('INSERT INTO pg_temp.haops_found_%s %s', item.number, pg_temp.haops_finder(item)));
+  EXECUTE format('SELECT (SELECT count(*) FROM pg_temp.haops_found_%1$s) <> count(*), min(commit) <> max(commit)'
+    ' FROM pg_temp.haops_rows_%1$s WHERE previous = 0', item.number) INTO has_doubles, has_commits;
   IF has_doubles THEN
     RAISE 'the key of table % is no longer unique', item.name USING HINT = 'Nothing was changed in this database.';
   END IF;
-  EXECUTE format('DROP TABLE pg_temp.haops_rows_%1$s; ANALYZE pg_temp.haops_found_%1$s (is_unsure)', item.number);
+  EXECUTE format('ANALYZE pg_temp.haops_found_%s (id, commit)', item.number);
+
+-- Two rows of the file have the same key if another transaction has deleted one and inserted the other. The present
+-- row is then the one that is nearest in time.
+  IF has_commits THEN
+    EXECUTE format('UPDATE pg_temp.haops_found_%1$s f SET present = NULL FROM (SELECT relation, spot, %2$s(id) AS id'
+      ' FROM pg_temp.haops_found_%1$s WHERE expected IS NOT NULL GROUP BY 1, 2 HAVING count(*) > 1) n'
+      ' WHERE (f.relation, f.spot) = (n.relation, n.spot) AND f.id <> n.id AND expected IS NOT NULL',
+      item.number, (SELECT CASE WHEN is_redo THEN 'min' ELSE 'max' END FROM pg_temp.haops_file));
+  END IF;
 
 -- A key is free for an insert if another change of this file takes its present row away.
   IF item.adds_or_removes THEN
-    EXECUTE format('UPDATE pg_temp.haops_found_%1$s SET present = NULL WHERE expected IS NULL AND NOT is_unsure'
+    EXECUTE format('UPDATE pg_temp.haops_found_%1$s SET present = NULL WHERE expected IS NULL'
       ' AND (relation, spot) IN (SELECT relation, spot FROM pg_temp.haops_found_%1$s WHERE expected IS NOT NULL)',
       item.number);
   END IF;
 END $$;
 
--- The action is insert, update, delete or none, or else the reason for a conflict. An update changes only the values
--- that are still as expected. A lost insert whose key is in use is a conflict even if the rows look alike.
-CREATE FUNCTION pg_temp.haops_plan(item pg_temp.haops_table) RETURNS void LANGUAGE plpgsql AS $$
+-- The view haops_step_N has each step with its conflict. `row_id` is the id of the row's first step, and `state` is the
+-- row before the step. The row that has taken the key of an insert is another one, which no further step may touch.
+CREATE FUNCTION pg_temp.haops_follow(item pg_temp.haops_table) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
-  saved_count integer := (SELECT count(*) FROM pg_temp.haops_column WHERE number = item.number);
+  judgement text := format('pg_temp.haops_judge(state, expected, wanted, has_new_values, %L, %L)', item.key_count > 0,
+    (SELECT is_redo FROM pg_temp.haops_file));
+  has_later_steps boolean;
+BEGIN
+  EXECUTE format($sql$ CREATE TEMP VIEW haops_first_%1$s AS
+      SELECT *, expected IS NULL AND %2$s IS NOT NULL AS is_taken FROM (SELECT *, present AS state,
+        present IS NOT NULL AND (false %3$s) AS has_new_values FROM pg_temp.haops_found_%1$s) f;
+    CREATE TEMP TABLE haops_later_%1$s (row_id integer, turn integer, LIKE pg_temp.haops_rows, state text[],
+      has_new_values boolean, is_taken boolean);
+    CREATE TEMP VIEW haops_step_%1$s AS SELECT *, %2$s AS conflict FROM (SELECT id AS row_id, 1 AS turn, id, previous,
+      commit, expected, wanted, state, has_new_values, is_taken FROM pg_temp.haops_first_%1$s
+      UNION ALL TABLE pg_temp.haops_later_%1$s) s;
+    SELECT EXISTS (SELECT FROM pg_temp.haops_rows_%1$s WHERE previous <> 0) $sql$, item.number, judgement,
+    (SELECT string_agg(format(' OR present[%s] IS DISTINCT FROM %L', place, initial), '')
+      FROM pg_temp.haops_column WHERE number = item.number AND is_new)) INTO has_later_steps;
+  IF has_later_steps THEN
+    EXECUTE format($sql$ CREATE INDEX ON pg_temp.haops_rows_%1$s (previous) WHERE previous <> 0;
+      INSERT INTO pg_temp.haops_later_%1$s WITH RECURSIVE s AS (
+        SELECT row_id, turn, id, previous, commit, expected, wanted, state, has_new_values, is_taken
+        FROM pg_temp.haops_step_%1$s
+        UNION ALL
+        SELECT row_id, turn + 1, r.*, CASE WHEN NOT is_taken
+          THEN pg_temp.haops_after(state, s.expected, s.wanted, has_new_values) END, has_new_values, false
+        FROM s, LATERAL (SELECT * FROM pg_temp.haops_rows_%1$s WHERE previous = s.id AND previous <> 0 OFFSET 0) r)
+      SELECT * FROM s WHERE turn > 1 $sql$, item.number);
+  END IF;
+  EXECUTE format('ANALYZE pg_temp.haops_later_%1$s (row_id, commit); DROP TABLE pg_temp.haops_rows_%1$s', item.number);
+END $$;
+
+-- The view haops_plan_N has what each row is to become, after its last step that is not left out. The action is insert,
+-- update, delete, none or conflict.
+CREATE FUNCTION pg_temp.haops_plan(item pg_temp.haops_table) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   PERFORM pg_temp.haops_check_columns(item);
-  PERFORM pg_temp.haops_find(item, saved_count);
-  EXECUTE format($view$ CREATE TEMP VIEW haops_plan_%1$s AS SELECT f.*, CASE
-      WHEN r.id IS NOT NULL THEN r.reason
-      WHEN is_unsure THEN 'the row was updated, but its earlier values are not known'
-      WHEN expected IS NULL AND present IS NULL THEN 'insert'
-      WHEN expected IS NULL AND present[:%2$s] = wanted AND NOT %3$L THEN 'none'
-      WHEN expected IS NULL THEN 'the key is in use'
-      WHEN present IS NULL AND %4$s = 0 THEN 'the row has been changed or deleted since'
-      WHEN present IS NULL AND wanted IS NULL THEN 'none'
-      WHEN present IS NULL THEN 'the row has been deleted since, or has another key'
-      WHEN wanted IS NULL AND present[:%2$s] = expected %6$s THEN 'delete'
-      WHEN wanted IS NULL THEN 'the row has been changed since, so it is not deleted'
-      ELSE 'update' END AS action, CASE
-      WHEN expected IS NULL OR wanted IS NULL THEN wanted
-      WHEN present[:%2$s] = expected THEN wanted || present[%2$s + 1:]
-      ELSE ARRAY(SELECT CASE WHEN i <= %2$s AND present[i] IS NOT DISTINCT FROM expected[i] THEN wanted[i]
-        ELSE present[i] END FROM generate_subscripts(present, 1) i ORDER BY i) END AS target
-    FROM pg_temp.haops_found_%1$s f LEFT JOIN pg_temp.haops_refused r ON r.number = %1$s AND r.id = f.id OFFSET 0;
+  PERFORM pg_temp.haops_find(item);
+  PERFORM pg_temp.haops_follow(item);
+  EXECUTE format($sql$ CREATE TEMP VIEW haops_plan_%1$s AS SELECT *, CASE
+        WHEN is_left THEN 'conflict'
+        WHEN target IS NOT DISTINCT FROM present THEN 'none'
+        WHEN present IS NULL THEN 'insert'
+        WHEN target IS NULL THEN 'delete'
+        ELSE 'update' END AS action
+      FROM (SELECT f.id, f.expected, f.wanted, relation, spot, present,
+          f.is_taken OR r.id IS NOT NULL OR c.number IS NOT NULL AS is_left, CASE WHEN l.row_id IS NULL
+          THEN pg_temp.haops_after(f.state, f.expected, f.wanted, f.has_new_values) ELSE l.result END AS target
+        FROM pg_temp.haops_first_%1$s f
+        LEFT JOIN pg_temp.haops_refused r ON r.number = %1$s AND r.id = f.id
+        LEFT JOIN pg_temp.haops_commit c ON c.number = f.commit AND c.reason IS NOT NULL
+        LEFT JOIN (SELECT DISTINCT ON (row_id) row_id,
+            pg_temp.haops_after(state, expected, wanted, has_new_values) AS result FROM pg_temp.haops_later_%1$s
+          WHERE NOT EXISTS (SELECT FROM pg_temp.haops_commit WHERE number = commit AND reason IS NOT NULL)
+          ORDER BY row_id, turn DESC) l ON l.row_id = f.id OFFSET 0) p OFFSET 0;
     CREATE TEMP TABLE haops_lines_%1$s (id integer PRIMARY KEY, line text, present text[], target text[]);
-    GRANT SELECT ON pg_temp.haops_plan_%1$s TO %5$s; GRANT SELECT, INSERT ON pg_temp.haops_lines_%1$s TO %5$s $view$,
-    item.number, saved_count, (SELECT is_redo FROM pg_temp.haops_file), item.key_count,
-    (SELECT relowner::regrole FROM pg_class WHERE oid = item.name::regclass),
-    (SELECT string_agg(format(' AND present[%s] IS NOT DISTINCT FROM %L', place, initial), '')
-      FROM pg_temp.haops_column WHERE number = item.number AND is_new));
+    GRANT SELECT ON pg_temp.haops_plan_%1$s TO %2$s; GRANT SELECT, INSERT ON pg_temp.haops_lines_%1$s TO %2$s $sql$,
+    item.number, (SELECT relowner::regrole FROM pg_class WHERE oid = item.name::regclass));
 END $$;

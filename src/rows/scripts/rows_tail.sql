@@ -1,5 +1,4 @@
--- This part runs the others, and reports.
-CREATE TEMP TABLE haops_conflict ("table" text, key text, "column" name, conflict text, "in the file" text, now text);
+-- This part runs the others.
 
 -- Leaving one row out can make another one break a constraint. So the changes are tried until none is refused.
 CREATE FUNCTION pg_temp.haops_settle() RETURNS void LANGUAGE plpgsql AS $$
@@ -8,6 +7,7 @@ DECLARE
   refused pg_temp.haops_refused[];
 BEGIN
   FOR attempt IN 1 .. 100 LOOP
+    PERFORM pg_temp.haops_list_commits() FROM pg_temp.haops_file WHERE is_redo;
     BEGIN
       PERFORM pg_temp.haops_apply(t) FROM pg_temp.haops_table t;
       IF (SELECT count(*) FROM pg_temp.haops_refused) = known THEN
@@ -30,81 +30,141 @@ BEGIN
     HINT = 'Nothing was changed in this database.';
 END $$;
 
--- A value that is already the wanted one is a conflict too, because another change, such as n = n + 1, has made it so.
-CREATE FUNCTION pg_temp.haops_report(item pg_temp.haops_table) RETURNS void LANGUAGE plpgsql AS $$
-DECLARE
-  names text[] := ARRAY(SELECT name FROM pg_temp.haops_column WHERE number = item.number AND type IS NOT NULL
-    ORDER BY place);
-  done record;
+-- This function loads the sections of one pass, and returns their counts.
+CREATE FUNCTION pg_temp.haops_load_pass(wanted integer) RETURNS text[] LANGUAGE plpgsql AS $$
 BEGIN
-  EXECUTE format('SELECT count(*) FILTER (WHERE action = ''insert'') AS inserted,'
-    ' count(*) FILTER (WHERE action = ''update'' AND target <> present) AS updated,'
-    ' count(*) FILTER (WHERE action = ''delete'') AS deleted, bool_or(action NOT IN (''insert'', ''delete'', ''none'')'
-    ' AND (action <> ''update'' OR present[:%s] <> expected)) AS has_conflicts FROM pg_temp.haops_plan_%s',
-    cardinality(names), item.number) INTO done;
-  RAISE NOTICE '%: % inserted, % updated, % deleted', item.name, done.inserted, done.updated, done.deleted;
-  IF done.has_conflicts THEN
-    EXECUTE format($report$ INSERT INTO pg_temp.haops_conflict
-      SELECT $1, (SELECT string_agg(format('%%s = %%s', $2[k], (coalesce(expected, wanted))[k]), ', ' ORDER BY k)
-        FROM generate_series(1, $3) k), c.* FROM pg_temp.haops_plan_%s, LATERAL (
-        SELECT NULL, action, json_object($2, coalesce(wanted, expected))::text,
-          json_object($2, present[:cardinality($2)])::text WHERE action NOT IN ('insert', 'update', 'delete', 'none')
-        UNION ALL
-        SELECT $2[i], 'the value has been changed since', quote_nullable(wanted[i]), quote_nullable(present[i])
-        FROM generate_subscripts($2, 1) i WHERE action = 'update' AND expected[i] IS DISTINCT FROM wanted[i]
-        AND present[i] IS DISTINCT FROM expected[i]) c ORDER BY id $report$, item.number)
-      USING item.name, names, item.key_count;
-  END IF;
+  UPDATE pg_temp.haops_file SET pass = wanted;
+  TRUNCATE pg_temp.haops_refused;
+  PERFORM pg_temp.haops_plan(t) FROM pg_temp.haops_table t;
+  PERFORM pg_temp.haops_link_steps() FROM pg_temp.haops_file WHERE is_redo;
+  PERFORM pg_temp.haops_settle();
+  PERFORM pg_temp.haops_verify_keys();
+  RETURN ARRAY(SELECT pg_temp.haops_report(t) FROM pg_temp.haops_table t);
 END $$;
 
--- The new leader has not seen the values that lost inserts took from a sequence, and would give them out again.
-CREATE FUNCTION pg_temp.haops_advance_sequences() RETURNS void LANGUAGE plpgsql AS $$
+-- Rows that were written while a column was gone may break its constraint, which is then a conflict.
+CREATE FUNCTION pg_temp.haops_define(late boolean) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
-  item record;
+  item pg_temp.haops_statement;
 BEGIN
-  FOR item IN SELECT number, place, seqrelid, seqmax FROM pg_temp.haops_table t JOIN pg_temp.haops_column c
-      USING (number) JOIN pg_sequence ON seqrelid = pg_get_serial_sequence(t.name, c.name)::regclass
-      WHERE seqincrement > 0 AND type IN ('smallint', 'integer', 'bigint') LOOP
-    EXECUTE format('SELECT setval($1, highest) FROM (SELECT max(wanted[%s]::bigint) FROM pg_temp.haops_plan_%s'
-      ' WHERE expected IS NULL) m (highest), %s WHERE highest BETWEEN last_value + is_called::integer AND $2',
-      item.place, item.number, item.seqrelid::regclass) USING item.seqrelid::regclass, item.seqmax;
+  FOR item IN SELECT * FROM pg_temp.haops_statement WHERE is_late = late ORDER BY number LOOP
+    BEGIN
+      PERFORM pg_temp.haops_as_owner(item.name::regclass, item.statement);
+    EXCEPTION WHEN integrity_constraint_violation THEN
+      INSERT INTO pg_temp.haops_conflict (id, "table", conflict, "in the file")
+        VALUES (item.number, item.name, SQLERRM, item.statement);
+    END;
   END LOOP;
 END $$;
 
--- A replication origin records the load, because the rows of a table without a key cannot show it.
-DO $$
+-- This function makes all changes, and returns the lines with the counts. A replication origin records the load,
+-- because the rows of a table without a key cannot show it. The sequences come first, so that the application takes
+-- no value that is about to be loaded.
+CREATE FUNCTION pg_temp.haops_load(file pg_temp.haops_file, is_exclusive boolean) RETURNS text[] LANGUAGE plpgsql AS $$
 DECLARE
-  file record;
+  counts text[];
   command text;
 BEGIN
-  SELECT * INTO file FROM pg_temp.haops_file;
-  IF EXISTS (SELECT FROM pg_replication_origin WHERE roname = file.origin) THEN
-    RAISE NOTICE 'this file has been loaded before, so nothing was changed' USING HINT =
-      format('To load it again, first run SELECT pg_replication_origin_drop(%L).', file.origin);
-    RETURN;
-  END IF;
   PERFORM pg_replication_origin_create(file.origin);
-  SET CONSTRAINTS ALL IMMEDIATE;
-  PERFORM pg_temp.haops_plan(t) FROM pg_temp.haops_table t;
-  PERFORM pg_temp.haops_settle();
-  PERFORM pg_temp.haops_verify_keys();
+  PERFORM pg_temp.haops_take_all(is_exclusive);
+  IF NOT file.is_trial THEN
+    PERFORM pg_temp.haops_advance_sequences();
+  END IF;
+  counts := pg_temp.haops_load_pass(1);
+  IF EXISTS (TABLE pg_temp.haops_statement) THEN
+    PERFORM pg_temp.haops_define(false);
+    counts := counts || pg_temp.haops_load_pass(2);
+    PERFORM pg_temp.haops_define(true);
+  END IF;
   FOR command IN SELECT back FROM pg_temp.haops_taken WHERE back IS NOT NULL LOOP
     EXECUTE command;
   END LOOP;
-  PERFORM pg_temp.haops_report(t) FROM pg_temp.haops_table t;
   IF file.is_redo THEN
-    PERFORM pg_temp.haops_advance_sequences();
+    counts := counts || pg_temp.haops_report_commits();
   END IF;
+  RETURN counts;
+END $$;
+
+-- A trial gives up its changes and its locks at once, and keeps only the conflicts.
+CREATE FUNCTION pg_temp.haops_try(file pg_temp.haops_file, is_exclusive boolean) RETURNS text[] LANGUAGE plpgsql AS $$
+DECLARE
+  counts text[];
+  conflicts pg_temp.haops_conflict[];
+BEGIN
+  counts := pg_temp.haops_load(file, is_exclusive);
+  IF file.is_trial THEN
+    conflicts := ARRAY(SELECT c FROM pg_temp.haops_conflict c);
+    RAISE SQLSTATE 'HA002';
+  END IF;
+  RETURN counts;
+EXCEPTION WHEN SQLSTATE 'HA002' THEN
+  INSERT INTO pg_temp.haops_conflict SELECT * FROM unnest(conflicts);
+  RETURN counts;
+END $$;
+
+-- PostgreSQL ends the transaction that notices a deadlock first. The load looks for one at once, and stops waiting
+-- before an application would look. It then gives up all its locks, and tries again. Every second attempt locks whole
+-- tables, because the application may never leave all of the rows alone at the same time.
+CREATE FUNCTION pg_temp.haops_persist(file pg_temp.haops_file) RETURNS text[] LANGUAGE plpgsql AS $$
+DECLARE
+  deadline constant timestamptz := clock_timestamp() + interval '1 minute';
+  longest_wait_ms constant integer := (SELECT least(setting::integer / 2, 500) FROM pg_settings
+    WHERE name = 'deadlock_timeout');
+  wait_step_ms constant integer := 50;
+  longest_pause_s constant float := 0.2;
+  attempts_at_least constant integer := 6;
+  attempt integer := 0;
+BEGIN
+  SET LOCAL deadlock_timeout = '1ms';
+  LOOP
+    attempt := attempt + 1;
+    PERFORM set_config('lock_timeout', greatest(1, least(attempt * wait_step_ms, longest_wait_ms))::text, true);
+    BEGIN
+      RETURN pg_temp.haops_try(file, attempt % 2 = 0);
+    EXCEPTION WHEN lock_not_available OR deadlock_detected OR serialization_failure THEN
+      IF attempt >= attempts_at_least AND clock_timestamp() > deadline THEN
+        RAISE 'could not lock the rows or their tables, because other transactions keep using them'
+          USING ERRCODE = 'lock_not_available',
+          HINT = 'Nothing was changed in this database. Load the file again when those transactions have ended.';
+      END IF;
+      IF attempt = attempts_at_least THEN
+        RAISE NOTICE 'other transactions are using these rows; trying again for up to a minute';
+      END IF;
+    END;
+    PERFORM pg_sleep(random() * longest_pause_s);
+  END LOOP;
+END $$;
+
+DO $$
+DECLARE
+  file pg_temp.haops_file := (SELECT f FROM pg_temp.haops_file f);
+  line text;
+BEGIN
+  IF EXISTS (SELECT FROM pg_replication_origin WHERE roname = file.origin) THEN
+    RAISE NOTICE 'this file has been loaded before, so nothing was changed' USING HINT =
+      pg_temp.haops_readable(format('To load it again, first run SELECT pg_replication_origin_drop(%L).', file.origin));
+    RETURN;
+  END IF;
+  SET CONSTRAINTS ALL IMMEDIATE;
+  FOREACH line IN ARRAY pg_temp.haops_persist(file) LOOP
+    RAISE NOTICE '%', pg_temp.haops_readable(line);
+  END LOOP;
   IF EXISTS (TABLE pg_temp.haops_conflict) THEN
     RAISE WARNING 'conflicts: %', (SELECT count(*) FROM pg_temp.haops_conflict)
-      USING DETAIL = 'These rows and values were left as they are. The list follows on standard output.';
+      USING DETAIL = 'These rows and values are left as they are. The list follows on standard output.';
+  END IF;
+  IF file.is_trial THEN
+    RAISE NOTICE 'this was a dry run, so nothing was changed';
   END IF;
 END $$;
+
+-- The list comes before the commit, so nothing is changed unless psql has written it. A reader that does not take it
+-- must not keep the locks.
+SET LOCAL idle_in_transaction_session_timeout = '30s';
 SELECT EXISTS (TABLE pg_temp.haops_conflict) AS haops_has_conflicts \gset
+\if :haops_has_conflicts
+TABLE pg_temp.haops_list;
+\endif
 \endif
 COMMIT;
-\if :haops_has_conflicts
-\set FETCH_COUNT 1000
-SELECT * FROM pg_temp.haops_conflict;
-\endif
 DISCARD TEMP;

@@ -155,6 +155,13 @@ ha_proc_lock_before(PGPROC *proc, int partition, PROCLOCK *last)
 #define ha_relation_of_file(tablespace, file) RelidByRelfilenode((tablespace), (file))
 #endif
 
+/* Moves a reader of WAL to the first record from a position on. Returns its start, or InvalidXLogRecPtr. */
+#if PG_VERSION_NUM >= 190000
+#define ha_wal_find_next_record(reader, from) XLogFindNextRecord((reader), (from), &(char *){NULL})
+#else
+#define ha_wal_find_next_record(reader, from) XLogFindNextRecord((reader), (from))
+#endif
+
 /* The table whose changes a transaction counts in a PgStat_TableXactStatus. */
 #if PG_VERSION_NUM >= 160000
 #define ha_counted_table(counts) ((counts)->parent->id)

@@ -1,0 +1,124 @@
+-- This part decides which lost transactions are left out, by giving them a reason in haops_commit.
+--
+-- The WAL does not tell what a transaction has read. A later one may depend on an earlier one if it changes the same
+-- row, or if it writes a unique value that the earlier one has added or removed. That finds references without a
+-- foreign key too, and those within a text, an array or a document.
+CREATE TEMP TABLE haops_link (id integer, previous integer, commit integer, has_conflict boolean);
+CREATE TEMP TABLE haops_word (id integer, commit integer, word text COLLATE "C", is_written boolean, parents oid[]);
+CREATE TEMP TABLE haops_unique (id bigint GENERATED ALWAYS AS IDENTITY, commit integer, target oid, words text[]);
+CREATE TEMP TABLE haops_follower (earlier integer, later integer);
+CREATE INDEX ON pg_temp.haops_follower (earlier);
+
+-- A number, a time or a truth value is one word.
+CREATE FUNCTION pg_temp.haops_words(value text, category "char") RETURNS text[] IMMUTABLE RETURN CASE
+  WHEN value IS NULL THEN '{}'
+  WHEN category IN ('B', 'D', 'N', 'T') THEN ARRAY[value]
+  ELSE ARRAY(SELECT DISTINCT word[1]
+    FROM regexp_matches(lower(value COLLATE "C"), '[a-z0-9]+|[^\x01-\x7F]+', 'g') word) END;
+
+-- A column that a sequence fills refers to nothing. One with foreign keys refers only to their tables.
+CREATE TEMP VIEW haops_field AS
+  SELECT c.number, place, attrelid, attnum, typcategory,
+    attidentity <> '' OR EXISTS (SELECT FROM pg_attrdef f JOIN pg_depend ON classid = f.tableoid AND objid = f.oid
+      JOIN pg_sequence ON seqrelid = refobjid WHERE adrelid = attrelid AND adnum = attnum) AS is_counter,
+    (SELECT array_agg(coalesce(pg_partition_root(confrelid)::oid, confrelid)) FROM pg_constraint
+      WHERE conrelid = attrelid AND contype = 'f' AND attnum = ANY (conkey)) AS parents
+  FROM pg_temp.haops_table t JOIN pg_temp.haops_column c USING (number)
+  JOIN pg_attribute ON attrelid = t.name::regclass AND attname = c.name JOIN pg_type y ON y.oid = atttypid
+  WHERE c.type IS NOT NULL;
+
+-- This function notes the words of the steps after one commit, and the unique values of those before another.
+CREATE FUNCTION pg_temp.haops_note_words(item pg_temp.haops_table, first_listed integer, last_loaded integer)
+RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+  key record;
+BEGIN
+  EXECUTE format('WITH f AS MATERIALIZED (SELECT * FROM pg_temp.haops_field WHERE number = %1$s AND NOT is_counter)'
+    ' INSERT INTO pg_temp.haops_word SELECT id, commit, unnest(pg_temp.haops_words(wanted[place], typcategory)),'
+    ' wanted[place] IS DISTINCT FROM expected[place], parents FROM pg_temp.haops_step_%1$s, f WHERE commit IN'
+    ' (SELECT number FROM pg_temp.haops_commit WHERE reason IS NULL AND number > $1)', item.number) USING first_listed;
+  FOR key IN SELECT indrelid, string_agg(format('expected[%s]', place), ', ') AS old_values,
+        string_agg(format('wanted[%s]', place), ', ') AS new_values,
+        string_agg(format('pg_temp.haops_words(state[%s], %L)', place, typcategory), ' || ') AS words
+      FROM pg_index JOIN pg_temp.haops_field ON number = item.number AND attrelid = indrelid
+        AND attnum = ANY ((indkey::smallint[])[:indnkeyatts - 1])
+      WHERE indisunique GROUP BY indexrelid, indrelid LOOP
+    EXECUTE format('INSERT INTO pg_temp.haops_unique (commit, target, words) SELECT commit, $3, %4$s FROM (SELECT commit,'
+      ' expected, wanted FROM pg_temp.haops_step_%1$s WHERE commit BETWEEN $1 AND $2 AND ARRAY[%2$s] <> ARRAY[%3$s]) s,'
+      ' LATERAL (VALUES (expected), (wanted)) v (state) WHERE state IS NOT NULL',
+      item.number, key.old_values, key.new_values, key.words) USING first_listed, last_loaded - 1, key.indrelid;
+  END LOOP;
+END $$;
+
+-- A unique value is searched for by its rarest word, because its others may be in every row, as a tenant's number is.
+CREATE FUNCTION pg_temp.haops_list_followers() RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+  first_listed integer := (SELECT min(number) FROM pg_temp.haops_commit WHERE reason IS NOT NULL);
+  last_loaded integer := (SELECT max(number) FROM pg_temp.haops_commit WHERE reason IS NULL);
+BEGIN
+  IF (first_listed < last_loaded) IS NOT TRUE THEN
+    RETURN;
+  END IF;
+  TRUNCATE pg_temp.haops_word, pg_temp.haops_unique, pg_temp.haops_follower;
+  PERFORM pg_temp.haops_note_words(t, first_listed, last_loaded) FROM pg_temp.haops_table t;
+  ANALYZE pg_temp.haops_word (id, commit, word), pg_temp.haops_unique (id, commit);
+  INSERT INTO pg_temp.haops_follower
+    SELECT earlier.commit, later.commit FROM pg_temp.haops_link later
+    JOIN pg_temp.haops_link earlier ON earlier.id = later.previous
+    UNION
+    SELECT u.commit, w.commit FROM (SELECT DISTINCT ON (id) * FROM (SELECT u.*, word, count(*) OVER (PARTITION BY word)
+      FROM pg_temp.haops_unique u, unnest(words) word) u ORDER BY id, count, length(word) DESC) u
+    JOIN pg_temp.haops_word w ON w.word = u.word COLLATE "C" AND w.commit > u.commit AND is_written
+      AND (parents IS NULL OR target = ANY (parents))
+    JOIN (SELECT id, array_agg(word) AS words FROM pg_temp.haops_word GROUP BY id) whole ON whole.id = w.id
+    WHERE whole.words @> u.words COLLATE "C";
+  ANALYZE pg_temp.haops_follower;
+  WITH RECURSIVE listed AS (SELECT number FROM pg_temp.haops_commit WHERE reason IS NOT NULL
+      UNION SELECT later FROM listed, LATERAL (SELECT * FROM pg_temp.haops_follower WHERE earlier = number OFFSET 0) f)
+    UPDATE pg_temp.haops_commit SET reason = 'its transaction may depend on an earlier one in this list'
+    WHERE reason IS NULL AND number IN (TABLE listed);
+END $$;
+
+CREATE FUNCTION pg_temp.haops_link_steps() RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+  section integer;
+BEGIN
+  FOR section IN SELECT number FROM pg_temp.haops_table LOOP
+    EXECUTE format('INSERT INTO pg_temp.haops_link SELECT id, previous, commit, conflict IS NOT NULL'
+      ' FROM pg_temp.haops_step_%s', section);
+  END LOOP;
+  ANALYZE pg_temp.haops_link, pg_temp.haops_commit;
+  UPDATE pg_temp.haops_commit SET reason = 'a section with rows of its transaction was deleted from the file'
+    WHERE reason IS NULL AND number IN (SELECT number FROM pg_temp.haops_commit
+      LEFT JOIN (SELECT commit, count(*) FROM pg_temp.haops_link GROUP BY commit) l ON commit = number
+      WHERE step_count <> coalesce(count, 0));
+END $$;
+
+-- A refusal concerns all steps of a row together, so it counts for the first one, on which the others depend.
+CREATE FUNCTION pg_temp.haops_list_commits() RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+  UPDATE pg_temp.haops_commit SET reason = 'another row of its transaction has a conflict'
+    WHERE reason IS NULL AND number IN (SELECT commit FROM pg_temp.haops_link WHERE has_conflict
+      UNION SELECT commit FROM pg_temp.haops_link JOIN pg_temp.haops_refused USING (id));
+  PERFORM pg_temp.haops_list_followers();
+  ANALYZE pg_temp.haops_commit;
+END $$;
+
+-- Other sessions go on taking values, and setval() could put a sequence back behind them. So it only makes long jumps.
+CREATE FUNCTION pg_temp.haops_advance_sequences() RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+  long_jump constant integer := 100000;
+  item record;
+  behind numeric;
+BEGIN
+  FOR item IN SELECT seqrelid::regclass AS id, value, seqincrement, seqcache FROM pg_temp.haops_sequence
+      JOIN pg_sequence ON seqrelid = to_regclass(name) WHERE NOT seqcycle AND value BETWEEN seqmin AND seqmax LOOP
+    EXECUTE format('SELECT floor(($1::numeric - last_value) / $2) + (NOT is_called)::integer FROM %s', item.id)
+      INTO behind USING item.value, item.seqincrement;
+    IF behind > long_jump THEN
+      PERFORM setval(item.id, item.value);
+    ELSIF behind > 0 THEN
+      PERFORM nextval(item.id) FROM generate_series(1, behind::integer);
+    END IF;
+  END LOOP;
+END $$;
