@@ -10,7 +10,7 @@ use Time::HiRes qw(time);
 my ($gb, $rounds, $seconds, $only, $json) = (10, 3, 5, '');
 GetOptions('gb=f' => \$gb, 'rounds=i' => \$rounds, 'seconds=i' => \$seconds, 'only=s' => \$only, json => \$json)
   or exit 2;
-die "usage: see bench/backup\n" if @ARGV || $only !~ /^(?:speed|copy|increment|cost|undo)?$/;
+die "usage: see bench/backup\n" if @ARGV || $only !~ /^(?:speed|copy|increment|cost|undo|range)?$/;
 my ($major) = `postgres --version` =~ /(\d+)/;
 my $cluster = HaOps->new(nodes => 1, options => "max_wal_size = 1GB\nwal_keep_size = 256MB\narchive_mode = on\n"
 	  . "archive_command = 'test ! -e \$HAOPS_STAND_INS/archiving || pgbackrest --config=\$HAOPS_STAND_INS/rest.conf"
@@ -218,8 +218,40 @@ sub undo
 	return;
 }
 
+# A script changes one row in each commit, and the application writes to the same rows in between.
+sub range
+{
+	my @psql = (qw(psql -Xq -v ON_ERROR_STOP=1 -d postgres), @to_leader);
+	my %commits = (one => 1, many => 5000);
+
+	$cluster->run_ok('pgbench', @to_leader, qw(-i -q -I dtGvp -s 10 postgres));
+	$backup->start(qw(--drill-every never));
+	for my $way ((qw(one many)) x $rounds)
+	{
+		$backup->take;
+		my $since = $backup->now;
+		HaBackup::write_file("$dir/script.sql", join '', map {
+			"SET application_name = script; UPDATE pgbench_accounts SET abalance = 1 WHERE aid = $_;\n"
+				. "SET application_name = shop; UPDATE pgbench_accounts SET bid = bid + 1 WHERE aid = $_;\n"
+		} map { 199 * $_ } 1 .. $commits{$way});
+		$cluster->run_ok(@psql, '-f', "$dir/script.sql");
+		$backup->until_received;
+		my @positions = ($backup->run(qw(backups --application script --commits), $since))[1] =~ m{ (\w+/\w+)$}mg;
+		measure($way => sub {
+			$cluster->run_ok('sh', '-c', 'pg_haops restore --dir ' . $backup->dir
+				. " --undo $positions[0]..$positions[-1] --application script >$dir/rows.sql");
+			$cluster->run_ok(@psql, '-f', "$dir/rows.sql");
+		});
+		die 'the rows are not back' if $backup->sql('SELECT sum(abalance) FROM pgbench_accounts') != 0;
+	}
+	$result{"${_}_s"} = round(median(@{ $took{$_} })) for keys %took;
+	$result{range_ratio} = round($result{many_s} / $result{one_s});
+	return;
+}
+
 undo() if $only eq 'undo';
-if ($only !~ /^(cost|undo)$/)
+range() if $only eq 'range';
+if ($only !~ /^(cost|undo|range)$/)
 {
 	$cluster->run_ok('pgbench', @to_leader, '-i', '-q', '-I', 'dtGvp', '-s', int($gb * 68.5) || 1, 'postgres');
 	$backup->sql('CHECKPOINT');

@@ -21,10 +21,10 @@ typedef struct HaCommitFilter
 	const char *role;
 	const char *application;
 
-	HaTableName name;	   /* The caller parses the table into this. */
-	HaTableName found;	   /* This is the table of the last commit that has matched. */
-	const char *found_in;  /* This is its database. */
-	HaPath similar;		   /* This lists the tables that nearly have the name; see ha_drop_search_add_candidate(). */
+	HaTableName name;	  /* The caller parses the table into this. */
+	HaTableName found;	  /* This is the table of the last commit that has matched. */
+	const char *found_in; /* This is its database. */
+	HaPath similar;		  /* This lists the tables that nearly have the name; see ha_drop_search_add_candidate(). */
 } HaCommitFilter;
 
 typedef enum HaCommitMatch

@@ -353,7 +353,8 @@ prepare_sql(HaRestoreJob *job, const HaCatalog *catalog, HaTarget *target, HaFau
 
 		position = ha_path(HA_LSN_FORMAT, HA_LSN_ARGS(lsn));
 		job->to = position.text;
-		*target = (HaTarget){.kind = HA_TARGET_LSN, .text = job->to, .lsn = lsn, .replays_from = job->undo.replays_from};
+		*target =
+			(HaTarget){.kind = HA_TARGET_LSN, .text = job->to, .lsn = lsn, .replays_from = job->undo.replays_from};
 		job->restore.keeps_wal = job->undo.replays_from != 0;
 	}
 	if (job->data != NULL || job->dry_run)

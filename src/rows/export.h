@@ -5,7 +5,8 @@
  * server writes no WAL and removes no row version. The export worker reads the old and the new versions from its pages,
  * and rebuilds from the WAL those that were removed earlier.
  *
- * For an undo, the directory has not replayed the last commit record. So it has the definitions from before that commit.
+ * For an undo, the directory has not replayed the last commit record. So it has the definitions from before that
+ * commit.
  */
 #ifndef HA_ROWS_EXPORT_H
 #define HA_ROWS_EXPORT_H
@@ -29,8 +30,8 @@ typedef struct HaExport
 	HaUs deadline_us;	 /* This is 0 if there is none. */
 	HaRowsDirection direction;
 	const HaChanges *changes;
-	const char *name;	  /* The loader knows by this name whether it has loaded the script before. */
-	const char *title;	  /* These lines begin the summary. */
+	const char *name;  /* The loader knows by this name whether it has loaded the script before. */
+	const char *title; /* These lines begin the summary. */
 
 	/* Printing sets these. */
 	unsigned table_count;

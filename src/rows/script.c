@@ -31,10 +31,12 @@ static const char advice[] =
 	"-- and the conflicts, and changes nothing. Each database loads in one transaction, and only once.\n"
 	"-- Triggers and rules do not fire.\n";
 static const char *const about_conflicts[] = {
-	[HA_ROWS_UNDO] = "-- Later work is kept: a row or value that has changed since is left as it is, and is listed as a\n"
-					 "-- conflict. To leave a table out, delete its section.\n",
-	[HA_ROWS_REDO] = "-- Later work is kept. A transaction that conflicts with it is left out as a whole, and is listed\n"
-					 "-- with all its rows. So is each transaction that may depend on that one.\n",
+	[HA_ROWS_UNDO] =
+		"-- Later work is kept: a row or value that has changed since is left as it is, and is listed as a\n"
+		"-- conflict. To leave a table out, delete its section.\n",
+	[HA_ROWS_REDO] =
+		"-- Later work is kept. A transaction that conflicts with it is left out as a whole, and is listed\n"
+		"-- with all its rows. So is each transaction that may depend on that one.\n",
 };
 
 /* The name of the database is percent-encoded, so that psql sees no quote, backslash or line end in it. */
@@ -213,8 +215,8 @@ ha_export_print(HaExport *export, FILE *out, HaTeller teller, HaFault *fault)
 			continue;
 		fputc('\n', out);
 		ha_export_print_connect(out, summary.database, summary.encoding);
-		fprintf(out, "%sINSERT INTO pg_temp.haops_file VALUES ('haops %s in ' || current_database(), %s);\n",
-				head_sql, export->name, export->direction == HA_ROWS_REDO ? "true" : "false");
+		fprintf(out, "%sINSERT INTO pg_temp.haops_file VALUES ('haops %s in ' || current_database(), %s);\n", head_sql,
+				export->name, export->direction == HA_ROWS_REDO ? "true" : "false");
 		ok = copy_rows(export, i, out);
 		if (ok)
 			fprintf(out, "\n-- The rest is the same in each such file.\nRESET client_encoding;\n%s%s",

@@ -1,6 +1,7 @@
 -- The export worker runs this query on the catalog from before a commit. $1 and $2 have the tables and the numbers of
 -- the columns that the commit has dropped. Each row has an object that went with them, or a statement for the loader,
 -- or both. A late statement follows the values. An object without a statement comes back with another one.
+-- PostgreSQL keeps the options whose names begin with pg_ by itself.
 WITH RECURSIVE gone AS (
   SELECT a.*, format('ALTER TABLE ONLY %s ALTER %I', attrelid::regclass, attname) AS alteration
   FROM unnest($1, $2) d (id, number) JOIN pg_attribute a ON attrelid = id AND attnum = number
@@ -21,7 +22,9 @@ WITH RECURSIVE gone AS (
       CASE WHEN attstorage <> typstorage THEN 'STORAGE ' || CASE attstorage
         WHEN 'p' THEN 'PLAIN' WHEN 'e' THEN 'EXTERNAL' WHEN 'm' THEN 'MAIN' ELSE 'EXTENDED' END END,
       'COMPRESSION ' || CASE attcompression WHEN 'p' THEN 'pglz' WHEN 'l' THEN 'lz4' END,
-      'STATISTICS ' || nullif(attstattarget, -1)]) setting
+      'STATISTICS ' || nullif(attstattarget, -1),
+      (SELECT '(' || string_agg(format('%I = %L', option_name, option_value), ', ') || ')'
+        FROM pg_options_to_table(attoptions) WHERE NOT starts_with(option_name, 'pg_'))]) setting
     WHERE setting IS NOT NULL
   UNION ALL
   SELECT 2, attnum, 0, attrelid, 0, format('COMMENT ON COLUMN %s.%I IS %L', attrelid::regclass, attname, description)

@@ -43,8 +43,9 @@ BEGIN
       FROM pg_index JOIN pg_temp.haops_field ON number = item.number AND attrelid = indrelid
         AND attnum = ANY ((indkey::smallint[])[:indnkeyatts - 1])
       WHERE indisunique GROUP BY indexrelid, indrelid LOOP
-    EXECUTE format('INSERT INTO pg_temp.haops_unique (commit, target, words) SELECT commit, $3, %4$s FROM (SELECT commit,'
-      ' expected, wanted FROM pg_temp.haops_step_%1$s WHERE commit BETWEEN $1 AND $2 AND ARRAY[%2$s] <> ARRAY[%3$s]) s,'
+    EXECUTE format('INSERT INTO pg_temp.haops_unique (commit, target, words) SELECT commit, $3, %4$s'
+      ' FROM (SELECT commit, expected, wanted FROM pg_temp.haops_step_%1$s'
+      ' WHERE commit BETWEEN $1 AND $2 AND ARRAY[%2$s] <> ARRAY[%3$s]) s,'
       ' LATERAL (VALUES (expected), (wanted)) v (state) WHERE state IS NOT NULL',
       item.number, key.old_values, key.new_values, key.words) USING first_listed, last_loaded - 1, key.indrelid;
   END LOOP;

@@ -11,7 +11,8 @@ EXCEPTION WHEN untranslatable_character OR character_not_in_repertoire THEN
   IF length(value) = 1 THEN
     RETURN regexp_replace(upper(encode(convert_to(value, getdatabaseencoding()), 'hex')), '..', '\\x\&', 'g');
   END IF;
-  RETURN pg_temp.haops_escape(left(value, length(value) / 2)) || pg_temp.haops_escape(right(value, -(length(value) / 2)));
+  RETURN pg_temp.haops_escape(left(value, length(value) / 2))
+    || pg_temp.haops_escape(right(value, -(length(value) / 2)));
 END $$;
 CREATE FUNCTION pg_temp.haops_readable(value text) RETURNS text STABLE RETURN CASE
   WHEN value IS NULL OR pg_client_encoding() = getdatabaseencoding() OR value !~ '[^\x01-\x7F]' THEN value

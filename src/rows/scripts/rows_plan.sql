@@ -64,8 +64,8 @@ BEGIN
     ' FROM (SELECT *, pg_catalog.concat(present[:%4$s]) COLLATE "C" AS line'
     ' FROM (SELECT t.tableoid AS relation, t.ctid AS spot, %3$s AS present FROM %2$s t'
     ' WHERE EXISTS (SELECT FROM %1$s r WHERE expected IS NOT NULL)'
-    ' AND pg_catalog.concat((%3$s)[:%4$s]) COLLATE "C" IN (SELECT pg_catalog.concat(r.expected) FROM %1$s r) %5$s) t) t)'
-    ' SELECT id, previous, commit, expected, wanted, relation, spot, present FROM (SELECT *,'
+    ' AND pg_catalog.concat((%3$s)[:%4$s]) COLLATE "C" IN (SELECT pg_catalog.concat(r.expected) FROM %1$s r)'
+    ' %5$s) t) t) SELECT id, previous, commit, expected, wanted, relation, spot, present FROM (SELECT *,'
     ' pg_catalog.concat(expected) COLLATE "C" AS line, pg_catalog.row_number()'
     ' OVER (PARTITION BY pg_catalog.concat(expected) COLLATE "C" ORDER BY id) AS twin FROM %1$s r) r'
     ' LEFT JOIN t USING (line, twin)', steps, pg_temp.haops_only(target), present, saved_count, locking);

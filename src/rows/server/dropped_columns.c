@@ -54,8 +54,7 @@ ha_dropped_columns_add(HaWork *work, HeapTuple before)
 	MemoryContext caller;
 	HaDroppedColumn *column;
 
-	if (attribute->attgenerated || attribute->attidentity || !heap_attisnull(before, Anum_pg_attribute_attacl, NULL) ||
-		!heap_attisnull(before, Anum_pg_attribute_attoptions, NULL))
+	if (attribute->attgenerated || attribute->attidentity || !heap_attisnull(before, Anum_pg_attribute_attacl, NULL))
 		return;
 	caller = MemoryContextSwitchTo(work->context);
 	column = palloc(sizeof(*column));
@@ -115,11 +114,12 @@ take_result(HeapTuple row, TupleDesc descriptor)
 	objects = lappend_oid(objects, DatumGetObjectId(SPI_getbinval(row, descriptor, RESULT_OBJECT, &is_null)));
 	if (statement == NULL)
 		return;
-	statements = lappend(
-		statements,
-		psprintf("INSERT INTO pg_temp.haops_statement VALUES (%d, %s, '%s', %s);\n", list_length(statements) + 1,
-				 ha_columns_table_literal(DatumGetObjectId(SPI_getbinval(row, descriptor, RESULT_TABLE, &is_null))),
-				 SPI_getvalue(row, descriptor, RESULT_IS_LATE), quote_literal_cstr(statement)));
+	statements = lappend(statements,
+						 psprintf("INSERT INTO pg_temp.haops_statement VALUES (%d, %s, '%s', %s);\n",
+								  list_length(statements) + 1,
+								  ha_columns_table_literal(
+									  DatumGetObjectId(SPI_getbinval(row, descriptor, RESULT_TABLE, &is_null))),
+								  SPI_getvalue(row, descriptor, RESULT_IS_LATE), quote_literal_cstr(statement)));
 }
 
 static void

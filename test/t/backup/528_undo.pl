@@ -190,10 +190,8 @@ export($xid);
 load();
 is(in_shop('SELECT sum(id) FROM shop.cache'), 3, 'a prepared transaction that spans a backup is reversed');
 
-$said = export(commit("TRUNCATE shop.cache; CREATE INDEX by_author ON shop.reviews (author);
-	SELECT FROM lo_from_bytea(4242, 'x'); DELETE FROM shop.reviews") =~ s/\s//gr);
-like($said, qr/by_author.*large object 4242.*TRUNCATE shop\.cache.*--before-drop/s, 'what is not reversed is named');
-
+refused(position_of(commit('TRUNCATE shop.cache; DELETE FROM shop.reviews')), qr/TRUNCATE shop\.cache.*--before-drop/s,
+	'no half of a transaction is reversed');
 refused(position_of(commit('SET client_min_messages = error; TRUNCATE shop.customers CASCADE')),
 	qr/TRUNCATE shop\.reviews.*--before-drop/s,
 	'a TRUNCATE refers to --before-drop, with the tables to which it cascaded');

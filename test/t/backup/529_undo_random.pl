@@ -1,12 +1,17 @@
-# A random transaction on a random schema, followed by its undo, gives the earlier dump. SEED and ROUNDS choose others.
+# Random changes on a random schema, followed by their undo, give the earlier dump. SEED and ROUNDS choose others.
+#
+# An odd seed makes one transaction. An even one makes many, between which rows are pruned, and written again by another
+# application. Writers run beside each load.
 use strict;
 use warnings;
 use Test::More;
 use HaBackup;
+use HaRows;
 
 my $cluster = HaOps->new(nodes => 1, options => $HaBackup::QUICK);
 my $backup = HaBackup->new($cluster);
-my @seeds = map { ($ENV{SEED} // 1) + $_ } 0 .. ($ENV{ROUNDS} // 3) - 1;
+my $rows = HaRows->new($cluster, $backup);
+my @seeds = map { ($ENV{SEED} // 1) + $_ } 0 .. ($ENV{ROUNDS} // 4) - 1;
 my %values = (
 	'int' => [qw(0 -1 2147483647)],
 	'numeric' => [qw(1.0 1.00 NaN)],
@@ -107,6 +112,37 @@ sub statement
 		'SAVEPOINT s', rand() < 0.3 ? 'ROLLBACK TO s' : 'RELEASE t');
 }
 
+sub statements
+{
+	my ($count, @tables) = @_;
+
+	return join '',
+		map { "SAVEPOINT t;\n" . statement(pick(@tables)) . ";\n\\if :ERROR\nROLLBACK TO t;\n\\endif\n" } 1 .. $count;
+}
+
+# This makes new versions of rows, but changes no value. It may also be rolled back.
+sub others_work
+{
+	my ($table) = @_;
+
+	return "SET application_name = other; BEGIN; UPDATE $table->{name} SET c0 = c0 WHERE id % 2 = ${\ int rand 2 };\n"
+		. pick('COMMIT', 'COMMIT', "DELETE FROM $table->{name}; ROLLBACK") . ";\n"
+		. pick("VACUUM $table->{name}", "VACUUM $table->{name}", 'CHECKPOINT', 'SELECT FROM pg_switch_wal()') . ";\n";
+}
+
+# Returns the options of the undo.
+sub change
+{
+	my ($seed, @tables) = @_;
+	my $begin = "SET application_name = s$seed; BEGIN; SAVEPOINT s;\n";
+
+	return $rows->position_of(0 + psql($begin . statements(150, @tables) . 'SELECT txid_current(); COMMIT'))
+		if $seed % 2 == 1;
+	psql(join '', map { $begin . statements(5, @tables) . "COMMIT;\n" . others_work(pick(@tables)) } 1 .. 40);
+	my @positions = ($rows->list('--application', "s$seed"))[0] =~ m{ (\w+/\w+)$}mg;
+	return ("$positions[0]..$positions[-1]", '--application', "s$seed");
+}
+
 psql("CREATE TYPE mood AS ENUM ('sad', 'glad'); CREATE TYPE pair AS (a int, b text)");
 $backup->start('--drill-every', 'never');
 $backup->until_good(1);
@@ -127,18 +163,17 @@ for my $seed (@seeds)
 	psql(join '', map { insert($_) . ";\n" } map { ($_) x 25 } @tables);
 	psql("ALTER TABLE $tables[0]{name} ADD added int DEFAULT 7");
 	my $before = dump_of($seed);
-	my $statements = join '',
-		map { "SAVEPOINT t;\n" . statement(pick(@tables)) . ";\n\\if :ERROR\nROLLBACK TO t;\n\\endif\n" } 1 .. 150;
-	my $xid = 0 + psql("BEGIN; SAVEPOINT s;\n$statements SELECT txid_current(); COMMIT");
+	my @options = change($seed, @tables);
 
-	ok("@{ dump_of($seed) }" ne "@$before", "seed $seed: the transaction changes rows");
+	ok("@{ dump_of($seed) }" ne "@$before", "seed $seed: rows are changed");
 	psql('VACUUM ' . join ', ', map { $_->{name} } @tables);
-	$backup->until_received;
-	my ($position) = ($backup->run('backups', '--commits', '2020-01-01 00:00'))[1] =~ /^\S+ \S+ +$xid .* (\S+)$/m;
-	my ($status, $sql, $said) = $backup->run('restore', '--undo', $position);
+	my $sql = $rows->export(@options);
+	my $touch = "\\set id random(0, 19)\nBEGIN;\nSELECT pg_advisory_xact_lock(:id);\n"
+		. join('', map { "UPDATE $_->{name} SET c0 = c0 WHERE id = :id;\n" } grep { $_->{sql} !~ /PARTITION/ } @tables)
+		. "COMMIT;\n";
 
-	die $said if $status != 0;
-	is(psql($sql), '', "seed $seed: the undo has no conflict");
+	is($rows->beside_writers($touch, sub { is(psql($sql), '', "seed $seed: the undo has no conflict") }), '',
+		"seed $seed: it fails no writer");
 	is_deeply(dump_of($seed), $before, "seed $seed: and gives the earlier dump");
 }
 done_testing();

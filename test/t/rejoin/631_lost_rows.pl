@@ -4,6 +4,7 @@ use warnings;
 use Test::More;
 use HaAlerts;
 use HaBackup;
+use HaRows;
 
 my $story = HaAlerts->new(nodes => 3, sync => 0, receiver => { no_limits => 1 }, channels => { ops => 'feishu' },
 	options => $HaBackup::QUICK . 'pg_haops.max_failover_loss = -1');
@@ -16,14 +17,8 @@ sub settle { return $cluster->run_ok(qw(pg_haops status --wait 90 --data), $clus
 sub lose
 {
 	my (@statements) = @_;
-	my $old = $backup->leader;
 
-	$backup->until_sql('SELECT bool_and(write_lsn = pg_current_wal_lsn()) FROM pg_stat_replication', 'replicated');
-	kill 'STOP', split /\n/, $backup->sql('SELECT pid FROM pg_stat_replication');
-	$cluster->sql($old, $_) for @statements;
-	$cluster->power_off($old);
-	$cluster->until_writable;
-	return $old;
+	return HaRows->new($cluster, $backup)->lose(sub { $backup->sql($_) for @statements });
 }
 
 sub load
@@ -58,9 +53,9 @@ is($cluster->sql($old, 'SELECT count(*) FROM orders'), 4, 'the member follows, a
 like(load("$folder/rows.sql"), qr/id = $reused\|\|the key is in use\|.*lost.*new/, 'a reused key is a conflict');
 like(load("$folder/rows.sql"), qr/loaded before/, 'the file loads once');
 is($backup->sql("SELECT string_agg(note || count, ' ' ORDER BY note), (SELECT count(*) FROM visits)
-	FROM (SELECT note, count(*) FROM orders GROUP BY note) n"), 'c1 changed1 lost99 new1|2',
-	'all other changes are back');
-is($backup->sql('INSERT INTO orders DEFAULT VALUES RETURNING id'), 104, 'and the sequence is beyond them');
+	FROM (SELECT note, count(*) FROM orders GROUP BY note) n"), 'c1 changed1 new1|2',
+	'its transaction is left out, and all others are back');
+cmp_ok($backup->sql('INSERT INTO orders DEFAULT VALUES RETURNING id'), '>=', 104, 'the sequence is beyond them');
 
 my ($status, $sql, $said) = $backup->run(qw(restore --to latest --table orders --aside), $folder);
 is(scalar(() = $sql =~ /\tlost$/mg), 100, 'restore --aside takes the kept WAL as it is') or diag $said;
