@@ -10,6 +10,9 @@
 
 #define GROUPS_TOLD 8
 
+/* An undo refuses the tables of an extension, so ours are not suggested. */
+#define OWN_SCHEMA "haops_internal"
+
 struct HaCommitGroup
 {
 	HaAuthor author;
@@ -71,7 +74,7 @@ ha_commit_survey_add(HaCommitSurvey *survey, const HaWalRecord *commit, const Ha
 	HaCommitGroup key = {*author, *table, .first = commit->start, .first_us = commit->wall_us};
 	HaCommitGroup *group;
 
-	if (table->name == NULL || (group = enter(survey, &key)) == NULL)
+	if (table->name == NULL || strcmp(table->name->schema, OWN_SCHEMA) == 0 || (group = enter(survey, &key)) == NULL)
 		return;
 	group->commit_count++;
 	group->last = commit->start;

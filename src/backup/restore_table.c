@@ -182,7 +182,7 @@ ha_restore_print_table(HaRestore *restore, const char *table, const char *databa
 	if (ok && kind[2] == 'c')
 		ha_repository_say(restore->plan->catalog->repository,
 						  "other tables inherit from this table, and their rows are NOT in the SQL: restore each "
-						  "of them separately");
+						  "of them separately, or, for a hypertable, the whole server");
 	free(all);
 	fault->lasting = false;
 	return ok;

@@ -75,13 +75,15 @@ check_commit(Search *search, const HaWalRecord *record, HaCommitMatch match)
 						"cannot tell whether the commit at " HA_LSN_FORMAT " is meant: %s", HA_LSN_ARGS(record->start),
 						ha_commit_filter_doubt(match));
 	if (drops.text[0] != '\0')
-		return ha_fault(&search->refusal,
-						ha_path("to get a dropped or truncated table back, use restore --table TABLE --before-drop; "
-								"for the whole server as it was, use --to " HA_LSN_FORMAT " --data DIR",
-								HA_LSN_ARGS(record->start))
-							.text,
-						"--undo cannot reverse %.800s, in the commit at " HA_LSN_FORMAT, drops.text,
-						HA_LSN_ARGS(record->start));
+		return ha_fault(
+			&search->refusal,
+			ha_path(
+				"to get a dropped or truncated table back, use restore --table TABLE --before-drop; "
+				"for anything else, also the chunks of a hypertable, get the whole server as it was with --to " HA_LSN_FORMAT
+				" --data DIR",
+				HA_LSN_ARGS(record->start))
+				.text,
+			"--undo cannot reverse %.800s, in the commit at " HA_LSN_FORMAT, drops.text, HA_LSN_ARGS(record->start));
 	return check_one_table(search);
 }
 

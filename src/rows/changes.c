@@ -149,7 +149,10 @@ write_record(HaChanges *changes, const HaWalRecord *record)
 	if (record->kind == HA_WAL_SEQUENCE)
 	{
 		change.kind = HA_CHANGE_SEQUENCE;
-		if (changes->sequences_from != 0 && record->start >= changes->sequences_from)
+		change.sequence = record->sequence;
+		if (record->start < changes->sequences_from)
+			change.kind = HA_CHANGE_SEQUENCE_BEFORE;
+		if (changes->sequences_from != 0)
 			write_change(changes, &change);
 		return;
 	}

@@ -33,7 +33,7 @@ typedef struct HaChanges
 	uint32_t commit_count;
 	HaIdList xids;
 	HaLsn until;		  /* The last commit ends here. */
-	HaLsn sequences_from; /* If this is not 0, the sequences that advance from here on are collected too. */
+	HaLsn sequences_from; /* If this is not 0, the lost WAL begins here, and sequences are collected too. */
 	bool is_too_large;
 
 	/* A reading sets these. */

@@ -36,9 +36,10 @@ typedef struct HaCommit
 
 typedef enum HaChangeKind : uint8_t
 {
-	HA_CHANGE_ROW,	   /* A row was inserted, updated or deleted. */
-	HA_CHANGE_FILE,	   /* The file was created. */
-	HA_CHANGE_SEQUENCE /* The sequence has advanced. */
+	HA_CHANGE_ROW,			  /* A row was inserted, updated or deleted. */
+	HA_CHANGE_FILE,			  /* The file was created. */
+	HA_CHANGE_SEQUENCE,		  /* The sequence has advanced among the lost commits. */
+	HA_CHANGE_SEQUENCE_BEFORE /* It has advanced before them. */
 } HaChangeKind;
 
 /* A change without a commit is another transaction's. It is not exported, but tells what became of a row. */
@@ -48,19 +49,27 @@ typedef struct HaChange
 	HaWalRelation relation;
 	uint32_t xid;
 	uint32_t commit;
-	HaWalTid old;
-	HaWalTid new;
+	union
+	{
+		struct
+		{
+			HaWalTid old;
+			HaWalTid new;
+		};
+		HaWalSequence sequence;
+	};
 	HaChangeKind kind;
 	bool moves;
 
 	/* The worker fills in the rest (server/lineage.h). */
-	bool is_ended;		/* An exported change has replaced the new version. */
-	bool is_superseded; /* That change belongs to the same step. */
-	uint32_t next;		/* This is the next change of the same table. */
-	uint32_t first;		/* This is the first change of the same step. */
-	uint32_t row;		/* This is the first change of the same row. */
-	uint32_t previous;	/* The loader takes this step of the row just before. */
-	uint32_t last_step; /* In the first change of a row, this is its latest step so far. */
+	bool is_ended;		 /* An exported change has replaced the new version. */
+	bool is_superseded;	 /* That change belongs to the same step. */
+	bool follows_export; /* An exported change of the same row precedes this one. */
+	uint32_t next;		 /* This is the next change of the same table. */
+	uint32_t first;		 /* This is the first change of the same step. */
+	uint32_t row;		 /* This is the first change of the same row. */
+	uint32_t previous;	 /* The loader takes this step of the row just before. */
+	uint32_t last_step;	 /* In the first change of a row, this is its latest step so far. */
 } HaChange;
 
 /* These are the reasons why a commit cannot be undone or repeated as a whole. */

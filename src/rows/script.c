@@ -9,6 +9,8 @@
 #include "common/pure/text.h"
 #include "rows/export.h"
 
+#define ATTEMPT_LIMIT 40
+
 const char ha_export_run_as_sql[] = {
 #embed "build/embedded/rows/scripts/run_as.sql"
 	, '\0'};
@@ -21,9 +23,16 @@ static const char loader_sql[] = {
 #embed "build/embedded/rows/scripts/rows_plan.sql" suffix(, )
 #embed "build/embedded/rows/scripts/rows_apply.sql" suffix(, )
 #embed "build/embedded/rows/scripts/rows_commits.sql" suffix(, )
+#embed "build/embedded/rows/scripts/rows_sequences.sql" suffix(, )
 #embed "build/embedded/rows/scripts/rows_report.sql" suffix(, )
 #embed "build/embedded/rows/scripts/rows_tail.sql" suffix(, )
 	'\0'};
+static const char attempt_sql[] = {
+#embed "build/embedded/rows/scripts/rows_attempt.sql"
+	, '\0'};
+static const char end_sql[] = {
+#embed "build/embedded/rows/scripts/rows_end.sql"
+	, '\0'};
 
 static const char advice[] =
 	"--\n"
@@ -117,6 +126,9 @@ way_around(HaObstacle obstacle, HaLsn position)
 		return ha_path("undo the later commits first, then this commit alone, and then the earlier ones");
 	if (obstacle == HA_OBSTACLE_FILE)
 		return ha_path("end the range before the commit that has dropped, truncated or rewritten the table");
+	if (obstacle == HA_OBSTACLE_EXTENSION)
+		return ha_path("get the server as it was with restore --to " HA_LSN_FORMAT " --data DIR",
+					   HA_LSN_ARGS(position));
 	return ha_path("get a table as it was with restore --table TABLE --to " HA_LSN_FORMAT
 				   ", or the whole server with --to " HA_LSN_FORMAT " --data DIR",
 				   HA_LSN_ARGS(position), HA_LSN_ARGS(position));
@@ -200,6 +212,16 @@ copy_rows(const HaExport *export, size_t index, FILE *out)
 	return count == 0;
 }
 
+static void
+print_loader(FILE *out)
+{
+	fprintf(out, "\n-- The rest is the same in each such file.\nRESET client_encoding;\n%s%s", ha_export_run_as_sql,
+			loader_sql);
+	for (int attempt = 2; attempt <= ATTEMPT_LIMIT; attempt++)
+		fputs(attempt_sql, out);
+	fputs(end_sql, out);
+}
+
 bool
 ha_export_print(HaExport *export, FILE *out, HaTeller teller, HaFault *fault)
 {
@@ -215,12 +237,11 @@ ha_export_print(HaExport *export, FILE *out, HaTeller teller, HaFault *fault)
 			continue;
 		fputc('\n', out);
 		ha_export_print_connect(out, summary.database, summary.encoding);
-		fprintf(out, "%sINSERT INTO pg_temp.haops_file VALUES ('haops %s in ' || current_database(), %s);\n", head_sql,
-				export->name, export->direction == HA_ROWS_REDO ? "true" : "false");
+		fprintf(out, "%sINSERT INTO pg_temp.haops_file VALUES ('haops %s in ' || current_database(), %s, %d);\n",
+				head_sql, export->name, export->direction == HA_ROWS_REDO ? "true" : "false", ATTEMPT_LIMIT);
 		ok = copy_rows(export, i, out);
 		if (ok)
-			fprintf(out, "\n-- The rest is the same in each such file.\nRESET client_encoding;\n%s%s",
-					ha_export_run_as_sql, loader_sql);
+			print_loader(out);
 	}
 	return (ok && fflush(out) == 0 && !ferror(out)) ||
 		ha_fault(fault, NULL, "could not write the SQL: %s", strerror(errno));

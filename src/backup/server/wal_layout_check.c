@@ -12,6 +12,7 @@
 #include "catalog/pg_tablespace_d.h"
 #include "catalog/storage_xlog.h"
 #include "commands/dbcommands_xlog.h"
+#include "commands/sequence.h"
 #include "commands/tablespace.h"
 #include "pgtools/pure/wal_layout.h"
 #include "pgtools/pure/wal_reader.h"
@@ -70,6 +71,8 @@ static_assert(MANAGER_SEQUENCE == RM_SEQ_ID);
 static_assert(INFO_OF_MANAGER == XLR_RMGR_INFO_MASK);
 static_assert(INFO_SHUTDOWN == XLOG_CHECKPOINT_SHUTDOWN);
 static_assert(SHUTDOWN_NEXT_XID_AT(XLOG_PAGE_MAGIC) == offsetof(CheckPoint, nextXid));
+static_assert(SEQUENCE_IS_CALLED_AT == offsetof(FormData_pg_sequence_data, is_called));
+static_assert(SEQUENCE_ROW_BYTES == SEQUENCE_IS_CALLED_AT + sizeof(bool));
 static_assert(INFO_NOOP == XLOG_NOOP);
 static_assert(INFO_SWITCH == XLOG_SWITCH);
 static_assert(INFO_RESTORE_POINT == XLOG_RESTORE_POINT);

@@ -49,6 +49,7 @@ static const HaOption options[] =
 	 {"until", HA_OPTION_TEXT, &given.list.until, "TIME", "list commits up to this time"},
 	 {"table", HA_OPTION_TEXT, &given.list.filter.table, "SCHEMA.TABLE",
 	  "list only commits that changed this table; without\na time, only those that dropped or truncated it"},
+	 {"database", HA_OPTION_TEXT, &given.list.filter.database, "NAME", "list only commits in this database"},
 	 {"role", HA_OPTION_TEXT, &given.list.filter.role, "NAME", "list only commits of this role"},
 	 {"application", HA_OPTION_TEXT, &given.list.filter.application, "NAME",
 	  "list only commits with this application_name"},
@@ -307,8 +308,8 @@ ha_cmd_backups(int argc, char **argv)
 		return code;
 	if (given.list.since != NULL && given.list.since[0] == '\0' && given.list.filter.table == NULL)
 		return ha_command_misuse(&command, "--commits needs a time, or --table");
-	if ((given.list.filter.role != NULL || given.list.filter.application != NULL) && given.list.since == NULL)
-		return ha_command_misuse(&command, "--role and --application need --commits");
+	if ((given.list.filter.database != NULL || given.list.filter.role != NULL || given.list.filter.application != NULL) && given.list.since == NULL)
+		return ha_command_misuse(&command, "--database, --role and --application need --commits");
 	if (given.list.since == NULL && given.list.filter.table != NULL)
 		given.list.since = "";
 	if (given.directory == NULL || (given.list.until != NULL && given.list.since == NULL))

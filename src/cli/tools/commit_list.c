@@ -177,7 +177,7 @@ tell_nothing_found(const Listing *listing)
 	const HaCommitList *list = listing->list;
 	const char *nothing = "no commit has changed this table in that time";
 
-	if (list->filter.role != NULL || list->filter.application != NULL)
+	if (list->filter.database != NULL || list->filter.role != NULL || list->filter.application != NULL)
 		nothing = "the options select no commit in that time";
 	else if (list->filter.table == NULL)
 		return;

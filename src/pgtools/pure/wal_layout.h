@@ -74,6 +74,8 @@ typedef struct HaWalRecordHeader
 #define INFO_OPERATION 0x70
 #define INFO_SHUTDOWN 0x00
 #define SHUTDOWN_NEXT_XID_AT(magic) ((magic) > MAGIC_18 ? 32 : 24)
+#define SEQUENCE_IS_CALLED_AT 16
+#define SEQUENCE_ROW_BYTES 17
 #define INFO_NOOP 0x20
 #define INFO_SWITCH 0x40
 #define INFO_RESTORE_POINT 0x70

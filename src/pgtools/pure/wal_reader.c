@@ -233,6 +233,18 @@ shutdown_next_xid(HaWalReader *reader)
 	return (uint32_t) full_xid;
 }
 
+/* The record ends with the row of the sequence. */
+static void
+describe_sequence(HaWalReader *reader, HaWalRecord *record)
+{
+	uint64_t row_at = reader->total - SEQUENCE_ROW_BYTES;
+
+	record->kind = HA_WAL_SEQUENCE;
+	(void) read_blocks(reader, record);
+	read_at(reader, row_at, &record->sequence.last_value, sizeof(record->sequence.last_value));
+	record->sequence.is_called = byte_at(reader, row_at + SEQUENCE_IS_CALLED_AT) != 0;
+}
+
 static void
 describe_own(HaWalReader *reader, HaWalRecord *record)
 {
@@ -317,10 +329,7 @@ describe(HaWalReader *reader, const HaWalRecordHeader *header, HaWalRecord *reco
 		record->next_xid = shutdown_next_xid(reader);
 	}
 	else if (header->manager == MANAGER_SEQUENCE)
-	{
-		record->kind = HA_WAL_SEQUENCE;
-		(void) read_blocks(reader, record);
-	}
+		describe_sequence(reader, record);
 	else if (header->manager == MANAGER_DATABASE && info == INFO_DATABASE_DROP)
 		record->kind = HA_WAL_DATABASE_DROP;
 	else if (header->manager == MANAGER_HEAP && (info & INFO_OPERATION) == INFO_IN_PLACE && is_shared(reader))

@@ -81,6 +81,13 @@ typedef struct HaWalRows
 	bool takes_back;		/* The delete takes back an INSERT ... ON CONFLICT that has met a conflict. */
 } HaWalRows;
 
+/* A server that replays the record goes on with the sequence from this state. */
+typedef struct HaWalSequence
+{
+	int64_t last_value;
+	bool is_called;
+} HaWalSequence;
+
 typedef enum HaWalKind
 {
 	HA_WAL_OTHER,
@@ -122,6 +129,7 @@ typedef struct HaWalRecord
 	uint32_t next_xid;		/* At a record of the kind HA_WAL_RUNNING, this xid had not been assigned yet. */
 	HaWalRelation relation; /* Rows, a created file and a sequence have a relation. */
 	HaWalRows rows;
+	HaWalSequence sequence;
 	HaWalTableName table;
 } HaWalRecord;
 

@@ -52,5 +52,15 @@ WITH RECURSIVE gone AS (
   UNION ALL
   SELECT 6, 0, t.oid, tgrelid, 0, NULL
     FROM dependent JOIN pg_trigger t ON classid = 'pg_trigger'::regclass AND t.oid = objid WHERE tgisinternal
+  UNION ALL
+  SELECT 6, 0, s.oid, stxrelid, 0, concat_ws('; ', pg_get_statisticsobjdef(s.oid),
+      format('ALTER STATISTICS %s.%I SET STATISTICS %s', stxnamespace::regnamespace, stxname,
+        coalesce(stxstattarget, -1)))
+    FROM dependent JOIN pg_statistic_ext s ON classid = 'pg_statistic_ext'::regclass AND s.oid = objid
 )
-SELECT object, relation, stage > 2, index, statement FROM piece ORDER BY stage, relation, place, object
+SELECT object, relation, stage > 2, index, statement FROM (TABLE piece UNION ALL
+  SELECT 7, 0, object, relation, 0, format('COMMENT ON %s %s IS %L', CASE classoid WHEN 'pg_class'::regclass THEN 'INDEX'
+      WHEN 'pg_constraint'::regclass THEN 'CONSTRAINT' WHEN 'pg_trigger'::regclass THEN 'TRIGGER' ELSE 'STATISTICS' END,
+      (pg_identify_object(classoid, objoid, 0)).identity, description)
+    FROM piece JOIN pg_description ON objoid = object) p
+ORDER BY stage, relation, place, object

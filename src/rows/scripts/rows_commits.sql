@@ -6,26 +6,47 @@
 CREATE TEMP TABLE haops_link (id integer, previous integer, commit integer, has_conflict boolean);
 CREATE TEMP TABLE haops_word (id integer, commit integer, word text COLLATE "C", is_written boolean, parents oid[]);
 CREATE TEMP TABLE haops_unique (id bigint GENERATED ALWAYS AS IDENTITY, commit integer, target oid, words text[]);
-CREATE TEMP TABLE haops_follower (earlier integer, later integer);
+CREATE TEMP TABLE haops_follower (earlier integer, later integer, cause text);
 CREATE INDEX ON pg_temp.haops_follower (earlier);
 
--- A number, a time or a truth value is one word.
+-- A number, a time, a truth value or a UUID is one word. A word such as ORD007001 also stands for its number.
 CREATE FUNCTION pg_temp.haops_words(value text, category "char") RETURNS text[] IMMUTABLE RETURN CASE
   WHEN value IS NULL THEN '{}'
+  WHEN category = 'N' AND strpos(value, '.') > 0 THEN ARRAY[rtrim(rtrim(value, '0'), '.')]
   WHEN category IN ('B', 'D', 'N', 'T') THEN ARRAY[value]
-  ELSE ARRAY(SELECT DISTINCT word[1]
-    FROM regexp_matches(lower(value COLLATE "C"), '[a-z0-9]+|[^\x01-\x7F]+', 'g') word) END;
+  ELSE ARRAY(SELECT DISTINCT spelling FROM regexp_matches(lower(value COLLATE "C"),
+      '[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|[a-z0-9]+|[^\x01-\x7F]+', 'g') word,
+    unnest(ARRAY[replace(word[1], '-', ''), substring(word[1] FROM '^[a-z]*0*([1-9][0-9]*)$')]) spelling
+    WHERE spelling IS NOT NULL) END;
 
--- A column that a sequence fills refers to nothing. One with foreign keys refers only to their tables.
+-- A column that a sequence fills refers to nothing, unless that sequence was never used. A column with foreign keys
+-- refers only to their tables.
 CREATE TEMP VIEW haops_field AS
-  SELECT c.number, place, attrelid, attnum, typcategory,
-    attidentity <> '' OR EXISTS (SELECT FROM pg_attrdef f JOIN pg_depend ON classid = f.tableoid AND objid = f.oid
-      JOIN pg_sequence ON seqrelid = refobjid WHERE adrelid = attrelid AND adnum = attnum) AS is_counter,
+  SELECT c.number, place, attrelid, attname, typcategory, y.oid = 'uuid'::regtype AND atthasdef AS is_random,
+    (SELECT seqrelid::regclass FROM pg_sequence WHERE seqrelid IN (
+        SELECT refobjid FROM pg_attrdef f JOIN pg_depend ON classid = f.tableoid AND objid = f.oid
+          WHERE adrelid = attrelid AND adnum = attnum AND refclassid = 'pg_class'::regclass
+        UNION ALL SELECT objid FROM pg_depend WHERE (classid, refclassid, refobjid, refobjsubid, deptype)
+          = ('pg_class'::regclass, 'pg_class'::regclass, attrelid, attnum, 'i'))
+      AND (seqrelid IN (SELECT to_regclass(name) FROM pg_temp.haops_sequence)
+        OR pg_sequence_last_value(seqrelid) IS NOT NULL) LIMIT 1) AS counter,
     (SELECT array_agg(coalesce(pg_partition_root(confrelid)::oid, confrelid)) FROM pg_constraint
       WHERE conrelid = attrelid AND contype = 'f' AND attnum = ANY (conkey)) AS parents
   FROM pg_temp.haops_table t JOIN pg_temp.haops_column c USING (number)
   JOIN pg_attribute ON attrelid = t.name::regclass AND attname = c.name JOIN pg_type y ON y.oid = atttypid
   WHERE c.type IS NOT NULL;
+
+-- This function returns the sets of columns that can stand for a row: those of each unique index of the table or of a
+-- partition, and each generated id by itself. Only its tree of nodes tells the columns of an index's expression.
+CREATE FUNCTION pg_temp.haops_keys(item pg_temp.haops_table) RETURNS SETOF name[] LANGUAGE sql AS $$
+  SELECT array_agg(attname ORDER BY attname) FROM pg_index JOIN pg_attribute ON attrelid = indrelid
+    WHERE indrelid IN (SELECT pg_temp.haops_tree(item.name::regclass)) AND indisunique
+    AND (attnum = ANY ((indkey::smallint[])[:indnkeyatts - 1])
+      OR attnum IN (SELECT (regexp_matches(indexprs::text, ':varattno (\d+)', 'g'))[1]::smallint))
+    GROUP BY indexrelid
+  UNION
+  SELECT ARRAY[attname] FROM pg_temp.haops_field WHERE number = item.number AND (counter IS NOT NULL OR is_random)
+$$;
 
 -- This function notes the words of the steps after one commit, and the unique values of those before another.
 CREATE FUNCTION pg_temp.haops_note_words(item pg_temp.haops_table, first_listed integer, last_loaded integer)
@@ -33,21 +54,20 @@ RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
   key record;
 BEGIN
-  EXECUTE format('WITH f AS MATERIALIZED (SELECT * FROM pg_temp.haops_field WHERE number = %1$s AND NOT is_counter)'
+  EXECUTE format('WITH f AS MATERIALIZED (SELECT * FROM pg_temp.haops_field WHERE number = %1$s AND counter IS NULL)'
     ' INSERT INTO pg_temp.haops_word SELECT id, commit, unnest(pg_temp.haops_words(wanted[place], typcategory)),'
     ' wanted[place] IS DISTINCT FROM expected[place], parents FROM pg_temp.haops_step_%1$s, f WHERE commit IN'
     ' (SELECT number FROM pg_temp.haops_commit WHERE reason IS NULL AND number > $1)', item.number) USING first_listed;
-  FOR key IN SELECT indrelid, string_agg(format('expected[%s]', place), ', ') AS old_values,
+  FOR key IN SELECT attrelid, string_agg(format('expected[%s]', place), ', ') AS old_values,
         string_agg(format('wanted[%s]', place), ', ') AS new_values,
         string_agg(format('pg_temp.haops_words(state[%s], %L)', place, typcategory), ' || ') AS words
-      FROM pg_index JOIN pg_temp.haops_field ON number = item.number AND attrelid = indrelid
-        AND attnum = ANY ((indkey::smallint[])[:indnkeyatts - 1])
-      WHERE indisunique GROUP BY indexrelid, indrelid LOOP
+      FROM pg_temp.haops_keys(item) names JOIN pg_temp.haops_field ON number = item.number AND attname = ANY (names)
+      GROUP BY names, attrelid LOOP
     EXECUTE format('INSERT INTO pg_temp.haops_unique (commit, target, words) SELECT commit, $3, %4$s'
       ' FROM (SELECT commit, expected, wanted FROM pg_temp.haops_step_%1$s'
       ' WHERE commit BETWEEN $1 AND $2 AND ARRAY[%2$s] <> ARRAY[%3$s]) s,'
       ' LATERAL (VALUES (expected), (wanted)) v (state) WHERE state IS NOT NULL',
-      item.number, key.old_values, key.new_values, key.words) USING first_listed, last_loaded - 1, key.indrelid;
+      item.number, key.old_values, key.new_values, key.words) USING first_listed, last_loaded - 1, key.attrelid;
   END LOOP;
 END $$;
 
@@ -64,10 +84,11 @@ BEGIN
   PERFORM pg_temp.haops_note_words(t, first_listed, last_loaded) FROM pg_temp.haops_table t;
   ANALYZE pg_temp.haops_word (id, commit, word), pg_temp.haops_unique (id, commit);
   INSERT INTO pg_temp.haops_follower
-    SELECT earlier.commit, later.commit FROM pg_temp.haops_link later
+    SELECT earlier.commit, later.commit, 'a row that both change' FROM pg_temp.haops_link later
     JOIN pg_temp.haops_link earlier ON earlier.id = later.previous
     UNION
-    SELECT u.commit, w.commit FROM (SELECT DISTINCT ON (id) * FROM (SELECT u.*, word, count(*) OVER (PARTITION BY word)
+    SELECT u.commit, w.commit, format('the value %s of %s', u.word, target::regclass)
+    FROM (SELECT DISTINCT ON (id) * FROM (SELECT u.*, word, count(*) OVER (PARTITION BY word)
       FROM pg_temp.haops_unique u, unnest(words) word) u ORDER BY id, count, length(word) DESC) u
     JOIN pg_temp.haops_word w ON w.word = u.word COLLATE "C" AND w.commit > u.commit AND is_written
       AND (parents IS NULL OR target = ANY (parents))
@@ -76,8 +97,22 @@ BEGIN
   ANALYZE pg_temp.haops_follower;
   WITH RECURSIVE listed AS (SELECT number FROM pg_temp.haops_commit WHERE reason IS NOT NULL
       UNION SELECT later FROM listed, LATERAL (SELECT * FROM pg_temp.haops_follower WHERE earlier = number OFFSET 0) f)
-    UPDATE pg_temp.haops_commit SET reason = 'its transaction may depend on an earlier one in this list'
-    WHERE reason IS NULL AND number IN (TABLE listed);
+    UPDATE pg_temp.haops_commit
+    SET reason = format('its transaction may depend on transaction %s in this list, by %s', earlier_xid, cause)
+    FROM (SELECT DISTINCT ON (later) later, xid AS earlier_xid, cause FROM pg_temp.haops_follower
+      JOIN pg_temp.haops_commit ON number = earlier WHERE earlier IN (TABLE listed) ORDER BY later, earlier, cause) f
+    WHERE reason IS NULL AND number = later;
+END $$;
+
+-- A migration that has updated rows may have changed what their values mean, as from euros to cents.
+CREATE FUNCTION pg_temp.haops_list_after_migration(section integer) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+  EXECUTE format($sql$ UPDATE pg_temp.haops_commit c
+    SET reason = format('its transaction may depend on transaction %%s in this list, by its DDL and updates', m.xid)
+    FROM (SELECT number, xid FROM pg_temp.haops_commit WHERE has_ddl AND number IN (SELECT commit
+      FROM pg_temp.haops_step_%1$s WHERE expected IS NOT NULL AND wanted IS NOT NULL) ORDER BY number LIMIT 1) m
+    WHERE reason IS NULL AND c.number > m.number AND c.number IN (SELECT commit FROM pg_temp.haops_step_%1$s) $sql$,
+    section);
 END $$;
 
 CREATE FUNCTION pg_temp.haops_link_steps() RETURNS void LANGUAGE plpgsql AS $$
@@ -93,6 +128,8 @@ BEGIN
     WHERE reason IS NULL AND number IN (SELECT number FROM pg_temp.haops_commit
       LEFT JOIN (SELECT commit, count(*) FROM pg_temp.haops_link GROUP BY commit) l ON commit = number
       WHERE step_count <> coalesce(count, 0));
+  PERFORM pg_temp.haops_list_after_migration(number) FROM pg_temp.haops_table
+    WHERE EXISTS (SELECT FROM pg_temp.haops_commit WHERE has_ddl);
 END $$;
 
 -- A refusal concerns all steps of a row together, so it counts for the first one, on which the others depend.
@@ -103,23 +140,4 @@ BEGIN
       UNION SELECT commit FROM pg_temp.haops_link JOIN pg_temp.haops_refused USING (id));
   PERFORM pg_temp.haops_list_followers();
   ANALYZE pg_temp.haops_commit;
-END $$;
-
--- Other sessions go on taking values, and setval() could put a sequence back behind them. So it only makes long jumps.
-CREATE FUNCTION pg_temp.haops_advance_sequences() RETURNS void LANGUAGE plpgsql AS $$
-DECLARE
-  long_jump constant integer := 100000;
-  item record;
-  behind numeric;
-BEGIN
-  FOR item IN SELECT seqrelid::regclass AS id, value, seqincrement, seqcache FROM pg_temp.haops_sequence
-      JOIN pg_sequence ON seqrelid = to_regclass(name) WHERE NOT seqcycle AND value BETWEEN seqmin AND seqmax LOOP
-    EXECUTE format('SELECT floor(($1::numeric - last_value) / $2) + (NOT is_called)::integer FROM %s', item.id)
-      INTO behind USING item.value, item.seqincrement;
-    IF behind > long_jump THEN
-      PERFORM setval(item.id, item.value);
-    ELSIF behind > 0 THEN
-      PERFORM nextval(item.id) FROM generate_series(1, behind::integer);
-    END IF;
-  END LOOP;
 END $$;

@@ -19,8 +19,10 @@ CREATE FUNCTION pg_temp.haops_readable(value text) RETURNS text STABLE RETURN CA
   ELSE pg_temp.haops_escape(value) END;
 
 CREATE FUNCTION pg_temp.haops_advice() RETURNS text STABLE
-RETURN 'Nothing was changed in this database. Make the table as it was after the commits that the summary names, or'
-  ' delete its section from the file.';
+RETURN (SELECT 'Nothing was changed in this database, or in those that follow in the file. ' || CASE WHEN is_redo
+    THEN 'If a migration was lost, repeat it first. Otherwise make' ELSE 'Make' END
+  || ' the table as it was after the commits that the summary names, or delete its section from the file, from the'
+  ' comment with its name to the line \.' FROM pg_temp.haops_file);
 
 CREATE FUNCTION pg_temp.haops_as_owner(target regclass, statement text) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
@@ -30,6 +32,8 @@ BEGIN
 EXCEPTION WHEN insufficient_privilege OR object_not_in_prerequisite_state THEN
   RAISE 'could not use table % as its owner %: %', target, actor::regrole, SQLERRM USING ERRCODE = SQLSTATE,
     HINT = 'Nothing was changed in this database. Remove the cause, or delete the section of this table from the file.';
+WHEN data_exception OR duplicate_column OR duplicate_table OR duplicate_object THEN
+  RAISE 'the file does not fit table %: %', target, SQLERRM USING ERRCODE = SQLSTATE, HINT = pg_temp.haops_advice();
 END $$;
 
 -- Tables that inherit from a table have sections of their own, whereas partitions belong to their table.
@@ -70,21 +74,53 @@ BEGIN
   END LOOP;
 END $$;
 
--- The order is random, because only the one in which the application uses the tables may get all locks. An owner who
--- may not update a table cannot lock its rows either.
-CREATE FUNCTION pg_temp.haops_take_all(is_exclusive boolean) RETURNS void LANGUAGE plpgsql AS $$
+-- A table that was renamed may be the archive of the one that now has its name, or only its stale copy.
+CREATE FUNCTION pg_temp.haops_check_tables() RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
+  missing text[] := (SELECT array_agg(name ORDER BY name)
+    FROM (SELECT name FROM pg_temp.haops_section UNION SELECT name FROM pg_temp.haops_statement) t
+    WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = to_regclass(name) AND relkind IN ('r', 'p')));
   item record;
 BEGIN
-  FOR item IN SELECT name, c.oid, relowner, bool_or(is_altered) AS is_altered
-      FROM (SELECT name, false FROM pg_temp.haops_section UNION SELECT name, true FROM pg_temp.haops_statement)
-        t (name, is_altered)
-      LEFT JOIN pg_class c ON c.oid = to_regclass(name) AND relkind IN ('r', 'p')
-      GROUP BY 1, 2, 3 ORDER BY bool_or(relispartition), random() LOOP
-    IF item.oid IS NULL THEN
-      RAISE 'table % does not exist', item.name USING ERRCODE = 'undefined_table', HINT = pg_temp.haops_advice();
-    END IF;
-    PERFORM pg_temp.haops_take(item.oid::regclass, true,
-      is_exclusive OR item.is_altered OR NOT has_table_privilege(item.relowner, item.oid, 'UPDATE'));
+  IF missing IS NOT NULL THEN
+    RAISE 'table % does not exist', missing[1] USING ERRCODE = 'undefined_table', HINT = pg_temp.haops_advice(),
+      DETAIL = format('The file has rows of these missing tables: %s.', array_to_string(missing, ', '));
+  END IF;
+  FOR item IN SELECT name, relation::regclass FROM pg_temp.haops_section JOIN pg_temp.haops_identity USING (number)
+      JOIN pg_class c ON c.oid = relation AND c.oid <> name::regclass
+      JOIN pg_database d ON d.oid = database AND datname = current_database()
+      JOIN pg_control_system() ON system_identifier = system LOOP
+    RAISE 'table % has been renamed to %, and another table has its name', item.name, item.relation
+      USING ERRCODE = 'wrong_object_type', HINT = 'Nothing was changed in this database. In the section of this table,'
+        ' write the new name into the line with haops_section, or delete the line with haops_identity to load the rows'
+        ' into the other table.';
+  END LOOP;
+END $$;
+
+-- Only the order in which the application uses the tables may get all locks. The table at which one order has failed
+-- comes earlier in that order, so the next one begins with it. An owner who may not update a table cannot lock its rows.
+CREATE FUNCTION pg_temp.haops_take_all(is_exclusive boolean) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+  order_limit constant integer := 10;
+  busy oid;
+  item record;
+BEGIN
+  PERFORM pg_temp.haops_check_tables();
+  FOR turn IN 1 .. order_limit LOOP
+    BEGIN
+      FOR item IN SELECT c.oid, relowner, bool_or(is_altered) AS is_altered
+          FROM (SELECT name, false FROM pg_temp.haops_section UNION SELECT name, true FROM pg_temp.haops_statement)
+            t (name, is_altered) JOIN pg_class c ON c.oid = name::regclass
+          GROUP BY 1, 2 ORDER BY bool_or(relispartition), c.oid IS DISTINCT FROM busy, random() LOOP
+        PERFORM pg_temp.haops_take(item.oid::regclass, true,
+          is_exclusive OR item.is_altered OR NOT has_table_privilege(item.relowner, item.oid, 'UPDATE'));
+      END LOOP;
+      RETURN;
+    EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
+      IF item.oid = busy OR turn = order_limit THEN
+        RAISE;
+      END IF;
+      busy := item.oid;
+    END;
   END LOOP;
 END $$;

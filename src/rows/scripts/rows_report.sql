@@ -11,7 +11,7 @@ BEGIN
       ORDER BY k) FROM generate_series(1, $3) k), line.*
     FROM (SELECT s.id, commit, s.expected, s.wanted, coalesce(r.reason, s.conflict, c.reason) AS conflict,
         CASE WHEN r.id IS NULL AND s.expected IS NOT NULL AND s.wanted IS NOT NULL AND state IS NOT NULL
-          THEN pg_temp.haops_changed(state, s.expected, s.wanted) END AS places,
+          THEN pg_temp.haops_changed(state, s.expected, s.wanted, s.overwritten) END AS places,
         CASE WHEN action = 'conflict' THEN present ELSE target END AS result,
         CASE WHEN s.expected IS NULL THEN 'insert' WHEN s.wanted IS NULL THEN 'delete' ELSE 'update' END AS change
       FROM pg_temp.haops_step_%1$s s JOIN pg_temp.haops_plan_%1$s p ON p.id = s.row_id

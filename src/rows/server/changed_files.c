@@ -190,11 +190,13 @@ ha_changed_files_judge(const HaWork *work)
 	{
 		const HaChange *change = ha_work_change(work, number);
 		const HaChangedFile *file = ha_work_file(work, change);
+		HaObstacle obstacle;
 
 		CHECK_FOR_INTERRUPTS();
 		if (file == NULL || change->kind != HA_CHANGE_ROW || change->commit == 0)
 			continue;
-		if (ha_work_state(work, change->commit)->obstacle == HA_OBSTACLE_NONE)
+		obstacle = ha_work_state(work, change->commit)->obstacle;
+		if (obstacle == HA_OBSTACLE_NONE || (obstacle == HA_OBSTACLE_DEFINITIONS && OidIsValid(file->extension)))
 			judge_change(work, change, file);
 		if (file->use == HA_USE_VIEW && file != noted)
 		{

@@ -7,7 +7,10 @@
 
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "access/xlog.h"
 #include "catalog/pg_index.h"
+#include "optimizer/optimizer.h"
+#include "rewrite/rewriteHandler.h"
 #include "rows/server/long_values.h"
 #include "rows/server/summary.h"
 #include "utils/builtins.h"
@@ -69,6 +72,21 @@ find_key(Relation table, const Bitmapset *dropped)
 	return key;
 }
 
+/* A number from a sequence, or a UUID, is not given to another row after its row is gone. */
+static bool
+can_be_used_again(Relation table, const Bitmapset *key)
+{
+	for (int number = -1; (number = bms_next_member(key, number)) >= 0;)
+	{
+		Oid type = getBaseType(TupleDescAttr(RelationGetDescr(table), number - 1)->atttypid);
+
+		if ((type == UUIDOID && bms_num_members(key) == 1) ||
+			contain_volatile_functions(build_column_default(table, number)))
+			return false;
+	}
+	return true;
+}
+
 static void
 add_column(HaColumns *columns, const FormData_pg_attribute *attribute, bool differs)
 {
@@ -94,14 +112,15 @@ ha_columns_list(const HaWork *work, Oid table, HaPass pass)
 	for (int number = -1; (number = bms_next_member(key, number)) >= 0;)
 		add_column(&columns, TupleDescAttr(descriptor, number - 1), false);
 	columns.key_count = columns.count;
-	columns.needs_all = key == NULL;
+	columns.needs_all = key == NULL || (pass == HA_PASS_DROPPED && can_be_used_again(relation, key));
 	for (int number = 1; number <= descriptor->natts; number++)
 	{
 		Form_pg_attribute attribute = TupleDescAttr(descriptor, number - 1);
+		bool is_dropped = bms_is_member(number, dropped);
 
 		if (!attribute->attisdropped && !attribute->attgenerated && !bms_is_member(number, key) &&
-			bms_is_member(number, dropped) == (pass == HA_PASS_DROPPED))
-			add_column(&columns, attribute, pass == HA_PASS_DROPPED);
+			(!is_dropped || pass == HA_PASS_DROPPED))
+			add_column(&columns, attribute, is_dropped);
 	}
 	table_close(relation, AccessShareLock);
 	return columns;
@@ -130,6 +149,16 @@ ha_columns_deform(const HaColumns *columns, const AttrNumber *map, HeapTuple tup
 		row.is_null[i] = stored.is_null[map[i] - 1];
 	}
 	return row;
+}
+
+HaRow
+ha_columns_of_version(const HaColumns *columns, HaRowVersion version)
+{
+	if (version.tuple == NULL)
+		return (HaRow){0};
+	if (version.file->columns == NULL)
+		version.file->columns = ha_columns_map(columns, version.file->oid);
+	return ha_columns_deform(columns, version.file->columns, version.tuple, version.file->descriptor);
 }
 
 static Datum
@@ -167,8 +196,8 @@ ha_columns_compare(HaColumns *columns, HaRow before, HaRow after)
 	return differs;
 }
 
-static bool
-is_needed(const HaColumns *columns, int index)
+bool
+ha_columns_is_needed(const HaColumns *columns, int index)
 {
 	return columns->needs_all || index < columns->key_count || columns->column[index].differs;
 }
@@ -201,11 +230,13 @@ ha_columns_write_head(const HaColumns *columns, bool adds_or_removes, FILE *out)
 	fprintf(out, "\n-- %s\nINSERT INTO pg_temp.haops_section VALUES (%u, %s, %d, %s, %d);\n",
 			ha_summary_name_of(columns->table), number, ha_columns_table_literal(columns->table), columns->key_count,
 			boolean_of(adds_or_removes), columns->pass);
+	fprintf(out, "INSERT INTO pg_temp.haops_identity VALUES (%u, " INT64_FORMAT ", %u, %u);\n", number,
+			(int64) GetSystemIdentifier(), MyDatabaseId, columns->table);
 	for (int i = 0; i < columns->count; i++)
 	{
 		const FormData_pg_attribute *attribute = &columns->column[i].attribute;
 
-		if (is_needed(columns, i))
+		if (ha_columns_is_needed(columns, i))
 			fprintf(out, "INSERT INTO pg_temp.haops_column VALUES (%u, %d, %s, %s, %s, %s);\n", number, ++place,
 					quote_literal_cstr(NameStr(attribute->attname)), type_literal(attribute->atttypid, -1),
 					type_literal(attribute->atttypid, attribute->atttypmod), boolean_of(columns->column[i].differs));
@@ -245,7 +276,7 @@ ha_columns_write_row(const HaColumns *columns, HaRow row, FILE *out)
 	fputs("\t{", out);
 	for (int i = 0; i < columns->count; i++)
 	{
-		if (!is_needed(columns, i))
+		if (!ha_columns_is_needed(columns, i))
 			continue;
 		fputs(separator, out);
 		separator = ",";

@@ -8,7 +8,7 @@
 
 #include "access/htup.h"
 #include "fmgr.h"
-#include "rows/server/parts.h"
+#include "rows/server/versions.h"
 
 /* The loader changes the rows first, and then brings back the values of dropped columns. */
 typedef enum HaPass
@@ -43,12 +43,19 @@ typedef struct HaRow
 	bool *is_null;
 } HaRow;
 
-/* The key is the primary key, or else the first unique index on plain columns that cannot be null. */
+/*
+ * The key is the primary key, or else the first unique index on plain columns that cannot be null. In the second pass,
+ * the dropped columns are those that differ.
+ */
 extern HaColumns ha_columns_list(const HaWork *work, Oid table, HaPass pass);
 
 /* A partition can have its columns in another order. Returns its numbers for them, for ha_columns_deform(). */
 extern AttrNumber *ha_columns_map(const HaColumns *columns, Oid partition);
 extern HaRow ha_columns_deform(const HaColumns *columns, const AttrNumber *map, HeapTuple tuple, TupleDesc descriptor);
+extern HaRow ha_columns_of_version(const HaColumns *columns, HaRowVersion version);
+
+/* Tells whether the script has this column. */
+extern bool ha_columns_is_needed(const HaColumns *columns, int index);
 
 /* Marks the columns that differ, and tells whether there are any. */
 extern bool ha_columns_compare(HaColumns *columns, HaRow before, HaRow after);

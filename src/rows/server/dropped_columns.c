@@ -173,7 +173,9 @@ ha_dropped_columns_explain(const HaWork *work, Oid catalog, HeapTuple before, He
 	Oid subject = *(const Oid *) GETSTRUCT(before);
 
 	if (catalog == DescriptionRelationId)
-		return after == NULL && has_column(work, subject, ((Form_pg_description) GETSTRUCT(before))->objsubid);
+		return after == NULL &&
+			(has_column(work, subject, ((Form_pg_description) GETSTRUCT(before))->objsubid) ||
+			 list_member_oid(objects, subject));
 	if (catalog == AttributeRelationId && has_column(work, subject, ((Form_pg_attribute) GETSTRUCT(before))->attnum))
 		return true;
 	return after == NULL && OidIsValid(subject) && list_member_oid(objects, subject);
@@ -188,15 +190,15 @@ write_row(const HaColumns *columns, HaRow row, uint64 id, FILE *out)
 
 	for (int i = 0; i < columns->count; i++)
 	{
-		empty.is_null[i] = i >= columns->key_count;
-		has_values |= i >= columns->key_count && !row.is_null[i];
+		empty.is_null[i] = columns->column[i].differs || row.is_null[i];
+		has_values |= columns->column[i].differs && !row.is_null[i];
 	}
 	if (!has_values)
 		return false;
 	fprintf(out, UINT64_FORMAT "\t0\t1", id);
 	ha_columns_write_row(columns, empty, out);
 	ha_columns_write_row(columns, row, out);
-	fputc('\n', out);
+	fputs("\t\\N\n", out);
 	return true;
 }
 
@@ -245,7 +247,9 @@ write_section(const HaWork *work, Oid table, FILE *out)
 	fputs("\\.\n", out);
 	for (int i = columns.key_count; i < columns.count; i++)
 	{
-		if (i > columns.key_count)
+		if (!columns.column[i].differs)
+			continue;
+		if (names.length > 0)
 			ha_text_add(&names, ", ");
 		ha_text_add(&names, "column ");
 		ha_summary_add_name(&names, quote_identifier(NameStr(columns.column[i].attribute.attname)));

@@ -40,6 +40,7 @@ continue_row(const HaWork *work, HaChange *earlier, HaChange *change)
 	if (earlier->is_ended)
 		return;
 	change->row = earlier->row;
+	change->follows_export = earlier->follows_export || earlier->commit != 0;
 	if (change->commit == 0)
 		return;
 	earlier->is_ended = true;
@@ -64,7 +65,7 @@ ha_lineage_trace(const HaWork *work, const HaChangedTable *table)
 
 		CHECK_FOR_INTERRUPTS();
 		change->first = change->row = number;
-		change->is_ended = change->is_superseded = false;
+		change->is_ended = change->is_superseded = change->follows_export = false;
 		if (change->old.offset != 0)
 		{
 			uint32 maker = *find_slot(&makers, &change->relation, change->old);

@@ -5,8 +5,9 @@
 
 #include "rows/server/lost_commits.h"
 
+#include <inttypes.h>
+
 #include "common/moment.h"
-#include "executor/spi.h"
 #include "rows/server/columns.h"
 #include "runtime/server/encoding.h"
 #include "utils/builtins.h"
@@ -21,8 +22,9 @@ write_commits(const HaWork *work, FILE *out)
 		const HaCommitState *state = ha_work_state(work, commit);
 
 		if (state->step_count > 0 || state->obstacle != HA_OBSTACLE_NONE)
-			fprintf(out, "%u\t%u\t%s\t%u\t\\N\n", commit, work->commit[commit - 1].xid,
-					ha_moment_exact(work->commit[commit - 1].wall_us).text, state->step_count);
+			fprintf(out, "%u\t%u\t%s\t%u\t%d\t\\N\n", commit, work->commit[commit - 1].xid,
+					ha_moment_exact(work->commit[commit - 1].wall_us).text, state->step_count,
+					state->definitions != NULL);
 	}
 	fputs("\\.\n", out);
 	for (uint32 commit = 1; commit <= work->commit_count; commit++)
@@ -35,18 +37,36 @@ write_commits(const HaWork *work, FILE *out)
 	}
 }
 
+/* Finds the last record of each sequence before the lost WAL, or else its first one within. */
 static void
-write_sequence(Oid sequence, FILE *out)
+find_sequences(const HaWork *work)
 {
-	const char *name = quote_qualified_identifier(get_namespace_name(get_rel_namespace(sequence)),
-												  get_rel_name(sequence));
+	for (uint32 number = 1; number <= work->change_count; number++)
+	{
+		const HaChange *change = ha_work_change(work, number);
+		HaChangedFile *file;
 
-	if (SPI_execute(psprintf("SELECT last_value FROM %s WHERE is_called", name), true, 0) != SPI_OK_SELECT)
-		elog(ERROR, "could not read sequence %s", name);
-	if (SPI_processed > 0)
-		fprintf(out, "INSERT INTO pg_temp.haops_sequence VALUES (%s, %s);\n", ha_columns_table_literal(sequence),
-				SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1));
-	SPI_freetuptable(SPI_tuptable);
+		if (change->kind != HA_CHANGE_SEQUENCE && change->kind != HA_CHANGE_SEQUENCE_BEFORE)
+			continue;
+		file = ha_work_file(work, change);
+		if (file != NULL && (change->kind == HA_CHANGE_SEQUENCE_BEFORE || file->logged == NULL))
+			file->logged = change;
+		if (file != NULL && change->kind == HA_CHANGE_SEQUENCE)
+			file->last_logged = change;
+	}
+}
+
+/* A sequence that has given out only values which it had logged ahead needs nothing. */
+static void
+write_sequence(const HaChangedFile *file, FILE *out)
+{
+	if (file->use != HA_USE_SEQUENCE || file->last_logged == NULL || !file->last_logged->sequence.is_called ||
+		get_rel_persistence(file->oid) != RELPERSISTENCE_PERMANENT)
+		return;
+	fprintf(out, "INSERT INTO pg_temp.haops_sequence VALUES (%s, %" PRId64 ", %" PRId64 ", '%d', '%d');\n",
+			ha_columns_table_literal(file->oid), file->last_logged->sequence.last_value,
+			file->logged->sequence.last_value, file->logged->sequence.is_called,
+			file->logged->kind == HA_CHANGE_SEQUENCE_BEFORE);
 }
 
 void
@@ -56,12 +76,8 @@ ha_lost_commits_write(const HaWork *work, FILE *out)
 	const HaChangedFile *file;
 
 	write_commits(work, out);
-	SPI_connect();
+	find_sequences(work);
 	hash_seq_init(&scan, work->files);
 	while ((file = hash_seq_search(&scan)) != NULL)
-	{
-		if (file->use == HA_USE_SEQUENCE && get_rel_persistence(file->oid) == RELPERSISTENCE_PERMANENT)
-			write_sequence(file->oid, out);
-	}
-	SPI_finish();
+		write_sequence(file, out);
 }

@@ -42,6 +42,10 @@ typedef struct HaChangedFile
 	Oid toast;		/* This relation has its long values. */
 	uint32 creator; /* This commit has created the file. */
 
+	/* A sequence has these two records (lost_commits.c). */
+	const HaChange *logged;
+	const HaChange *last_logged;
+
 	Relation relation; /* This is NULL while the file is closed. */
 	TupleDesc descriptor;
 	BlockNumber block_count;
@@ -99,13 +103,14 @@ ha_work_file(const HaWork *work, const HaChange *change)
 	return hash_search(work->files, &change->relation, HASH_FIND, NULL);
 }
 
-/* The first obstacle of a commit is the one that is told. */
+/* The first obstacle of a commit is told, except that an extension's table also explains that extension's DDL. */
 static inline void
 ha_work_hinder(const HaWork *work, uint32 commit, HaObstacle obstacle, const char *reason)
 {
 	HaCommitState *state = ha_work_state(work, commit);
 
-	if (state->obstacle != HA_OBSTACLE_NONE)
+	if (state->obstacle != HA_OBSTACLE_NONE &&
+		(state->obstacle != HA_OBSTACLE_DEFINITIONS || obstacle != HA_OBSTACLE_EXTENSION))
 		return;
 	state->obstacle = obstacle;
 	state->reason = MemoryContextStrdup(work->context, reason);

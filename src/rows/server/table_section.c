@@ -11,6 +11,7 @@
 #include "rows/server/columns.h"
 #include "rows/server/lineage.h"
 #include "rows/server/long_values.h"
+#include "rows/server/overwrites.h"
 #include "rows/server/summary.h"
 
 typedef struct Section
@@ -18,18 +19,9 @@ typedef struct Section
 	const HaWork *work;
 	HaColumns columns;
 	HaRowCounts counts;
+	HTAB *overwrites;
 	FILE *out; /* This is NULL during the first reading. */
 } Section;
-
-static HaRow
-deform(const Section *section, HaRowVersion version)
-{
-	if (version.tuple == NULL)
-		return (HaRow){0};
-	if (version.file->columns == NULL)
-		version.file->columns = ha_columns_map(&section->columns, version.file->oid);
-	return ha_columns_deform(&section->columns, version.file->columns, version.tuple, version.file->descriptor);
-}
 
 static bool
 is_lost(HaRowVersion version)
@@ -64,6 +56,7 @@ write_step(const Section *section, uint32 step, HaRow before, HaRow after)
 		ha_columns_write_row(&section->columns, before, section->out);
 		ha_columns_write_row(&section->columns, after, section->out);
 	}
+	ha_overwrites_write(section->overwrites, &section->columns, step, section->out);
 	fputc('\n', section->out);
 }
 
@@ -85,8 +78,8 @@ read_step(Section *section, uint32 step)
 								ha_summary_name_of(section->columns.table)));
 		return;
 	}
-	before = deform(section, first);
-	after = deform(section, final);
+	before = ha_columns_of_version(&section->columns, first);
+	after = ha_columns_of_version(&section->columns, final);
 	if (first.exists && final.exists && !ha_columns_compare(&section->columns, before, after))
 		return;
 	if (section->out == NULL)
@@ -118,9 +111,11 @@ ha_table_section_write(const HaWork *work, const HaChangedTable *table, FILE *ou
 	read_steps(&section, table);
 	if (section.counts.inserted + section.counts.updated + section.counts.deleted == 0)
 		return;
+	section.overwrites = ha_overwrites_find(&section.columns, table);
 	section.out = out;
 	ha_columns_write_head(&section.columns, section.counts.inserted + section.counts.deleted > 0, out);
 	read_steps(&section, table);
 	fputs("\\.\n", out);
+	hash_destroy(section.overwrites);
 	ha_summary_add_rows(table->oid, section.counts);
 }

@@ -22,6 +22,7 @@
 #include "rows/server/lineage.h"
 #include "rows/server/long_values.h"
 #include "rows/server/lost_commits.h"
+#include "rows/server/overwrites.h"
 #include "rows/server/summary.h"
 #include "rows/server/table_section.h"
 #include "runtime/server/hook.h"
@@ -87,6 +88,8 @@ find_versions(const HaWork *work)
 		ha_lineage_trace(work, table);
 		if (may_be_pruned)
 			ha_versions_want_steps(work, table);
+		if (may_be_pruned && list_member_ptr(work->tables, table))
+			ha_overwrites_want(work, table);
 	}
 	if (!may_be_pruned)
 		return;

@@ -128,7 +128,7 @@ like(psql(HaBackup::read_file($file) =~ s/^BEGIN ISOLATION/SET ROLE app; BEGIN I
 in_shop('ALTER TABLE shop.customers RENAME email TO mail');
 like(load(), qr/has no column email/, 'a table that has changed is named');
 in_shop('ALTER TABLE shop.customers RENAME mail TO email');
-psql(HaBackup::read_file($file) =~ s/^DO \$\$\nDECLARE\n  file .*//msr);
+psql(HaBackup::read_file($file) =~ s/^COMMIT;.*//msr);
 is(dump_of(), $later, 'neither these loads nor a file that is cut short change anything');
 my $said = load();
 is(in_shop("SELECT string_agg(left(email, 5) || points, ' ' ORDER BY id) FROM shop.customers"),

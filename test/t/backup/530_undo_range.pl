@@ -59,6 +59,46 @@ like($tried, qr/\A.*id = 7\|email\|the value has been changed since\|'7\@example
 is($rows->sql($untouched), $before, 'all other values are back, although their versions were vacuumed');
 is($rows->sql('SELECT sum(visits) FROM customer'), 30, "and the application's own writes stay");
 
+# ---- Writes that the values do not show ----
+$rows->sql(<<'SQL');
+CREATE TABLE token (id int PRIMARY KEY, secret text, ok bool); CREATE TABLE tag (name text);
+INSERT INTO token SELECT g, 'old', true FROM generate_series(1, 5) g; INSERT INTO tag VALUES ('twin');
+GRANT ALL ON token, tag TO app;
+SQL
+my $begin = $rows->commit("$as_script UPDATE token SET ok = false; INSERT INTO tag VALUES ('twin')");
+$rows->sql(<<"SQL");
+$as_shop DELETE FROM token WHERE id = 1; INSERT INTO token VALUES (1, 'new', false);
+UPDATE token SET ok = true WHERE id = 2; UPDATE token SET ok = false WHERE id = 2;
+BEGIN; DELETE FROM token WHERE id = 3; ROLLBACK; UPDATE token SET secret = 'new' WHERE id = 4;
+DELETE FROM tag WHERE ctid = (SELECT max(ctid) FROM tag); RESET SESSION AUTHORIZATION; VACUUM token, tag;
+SQL
+$script = $rows->export("$begin.." . $rows->commit("$as_script DELETE FROM token WHERE id = 5"), qw(--role ops));
+$rows->sql('ALTER TABLE token RENAME TO archive; CREATE TABLE token (LIKE archive INCLUDING ALL)');
+like(($rows->load($script))[1], qr/public\.token has been renamed to public\.archive/,
+	'a table that has only taken the name gets no rows');
+$rows->sql('DROP TABLE token; ALTER TABLE archive RENAME TO token');
+like(($rows->load($script))[0], qr/id = 1\|ok\|the value looks unchanged.*id = 2\|ok\|the value looks unchanged/s,
+	'a row that was replaced, and a value that was changed back, are conflicts');
+is($rows->sql("SELECT string_agg(secret || ok, ' ' ORDER BY id), (TABLE tag) FROM token"),
+	'newfalse oldfalse oldtrue newtrue oldtrue|twin', 'they stay, and so does an older twin of an inserted row');
+
+# ---- A waiting writer goes on when the load gives way ----
+$script = $rows->export($rows->commit("UPDATE token SET secret = 'wrong'; UPDATE customer SET email = 'wrong'"));
+my $in_turn = <<'SQL';
+BEGIN; SET LOCAL lock_timeout = '20s';
+\if :client_id % 2 = 0
+UPDATE token SET ok = NOT ok WHERE id = :client_id + 1;
+\sleep 20 ms
+\endif
+UPDATE customer SET visits = visits + 1 WHERE id = :client_id + 1;
+\sleep 20 ms
+UPDATE token SET ok = NOT ok WHERE id = :client_id + 1;
+COMMIT;
+\sleep 20 ms
+SQL
+is($rows->beside_writers($in_turn, sub { $told = ($rows->load($script))[1] }), '', 'writers in both orders go on');
+like($told, qr/token: 0 inserted, 5 updated/, 'and the load succeeds');
+
 # ---- Which commits a table selects ----
 my $first = $rows->commit('DELETE FROM reading WHERE at = 1');
 my $other = $rows->commit('INSERT INTO other.reading VALUES (1)');
@@ -88,7 +128,7 @@ $rows->load($rows->export("$first..$final"));
 is($rows->sql($all), $before, 'a temporary table, a trigger that is on again, and statistics are no obstacles');
 is($rows->sql('SELECT count(*), (TABLE jobs) FROM customer'), '30|2', "and an extension's own commit stays");
 like($rows->refusal($rows->commit('DELETE FROM jobs; DELETE FROM day')),
-	qr/public\.jobs, which belongs to an extension.*--table TABLE --to/s, "an extension's table is an obstacle");
+	qr/public\.jobs, which belongs to an extension.*--to \S+ --data/s, "an extension's table is an obstacle");
 like($rows->refusal($rows->commit("CREATE INDEX by_email ON customer (email); SELECT lo_from_bytea(4242, 'x');
 	UPDATE customer SET visits = 5")), qr/(?=.*by_email)(?=.*large object 4242)/, 'so are DDL and large objects');
 
@@ -102,6 +142,7 @@ CREATE TABLE m.person (id int PRIMARY KEY, name text, land text COLLATE "C" NOT 
 CREATE TABLE m.even PARTITION OF m.person FOR VALUES WITH (MODULUS 2, REMAINDER 0);
 CREATE TABLE m.odd PARTITION OF m.person FOR VALUES WITH (MODULUS 2, REMAINDER 1);
 CREATE INDEX by_land ON m.person (land, name); COMMENT ON COLUMN m.person.land IS 'where';
+COMMENT ON INDEX m.by_land IS 'fast'; CREATE STATISTICS m.alike ON name, land FROM m.even;
 ALTER TABLE m.even ALTER land SET (n_distinct = 2), ALTER land SET STATISTICS 7,
 	ALTER story SET STORAGE EXTERNAL;
 INSERT INTO m.person SELECT g, 'p' || g, 'de', ${\ long_text('g') }, g FROM generate_series(1, 6) g;
@@ -125,6 +166,18 @@ $rows->sql('CREATE VIEW m.stories AS SELECT story FROM m.person');
 like($rows->refusal($rows->commit('SET client_min_messages = error; ALTER TABLE m.person DROP story CASCADE')),
 	qr/relation stories/, 'a view that went with a column is an obstacle');
 
+$rows->sql(<<'SQL');
+CREATE TABLE seat (id int PRIMARY KEY, guest text, allergy text);
+INSERT INTO seat VALUES (1, 'Ann', 'nuts'), (2, 'Bob', 'milk');
+CREATE TABLE guest (id serial PRIMARY KEY, name text, allergy text); INSERT INTO guest VALUES (1, 'Ann', 'nuts');
+SQL
+$script = $rows->export($rows->commit('ALTER TABLE seat DROP allergy; ALTER TABLE guest DROP allergy'));
+$rows->sql("DELETE FROM seat WHERE id = 1; INSERT INTO seat VALUES (1, 'Dan'); UPDATE guest SET name = 'Anne'");
+like(($rows->load($script))[0], qr/\Apublic\.seat\|id = 1\|allergy\|.*'nuts'.*\z/,
+	'a value is listed if its key may have gone to another row');
+is($rows->sql("SELECT string_agg(concat(guest, allergy), ' ' ORDER BY id), (SELECT allergy FROM guest) FROM seat"),
+	'Dan Bobmilk|nuts', 'an unchanged row gets its value, and so does one whose key is from a sequence');
+
 # ---- Types ----
 $rows->sql("CREATE DATABASE types TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C'");
 $rows->use_database('types');
@@ -135,7 +188,7 @@ CREATE TABLE odd (id feeling PRIMARY KEY, language regconfig, price numeric(10, 
 INSERT INTO odd VALUES ('sad', 'simple', 1.2345, '订单'), ('glad', 'simple', 2, '');
 SQL
 $script = $rows->export($rows->commit("UPDATE odd SET language = 'plain', price = 0, note = 'wrong'"));
-$rows->sql(q{ALTER TABLE odd ALTER price TYPE numeric(10, 2); UPDATE odd SET note = U&'a\+01F600' WHERE id = 'glad'});
+$rows->sql(q{ALTER TABLE odd ALTER price TYPE numeric(10, 2); UPDATE odd SET note = U&'a\+01F600' WHERE id::mood = 'glad'});
 like(($rows->load($script))[1], qr/price of table public\.odd is now numeric\(10,2\).*does not fit.*1\.2345/s,
 	'a value is not rounded for a narrowed column');
 $rows->sql('ALTER TABLE odd ALTER price TYPE numeric(12, 5)');
@@ -145,6 +198,6 @@ $rows->sql('ALTER TABLE odd ALTER price TYPE numeric(12, 5)');
 	like(($rows->load($script))[0], qr/\A.*glad\|note\|.*'a\\xF0\\x9F\\x98\\x80'.*\z/,
 		"a character that the client's encoding lacks does not end the list");
 }
-is($rows->sql("SELECT language, price, note FROM odd WHERE id = 'sad'"), 'simple|1.23450|订单',
+is($rows->sql("SELECT language, price, note FROM odd WHERE id::mood = 'sad'"), 'simple|1.23450|订单',
 	'a regconfig, a widened column and a key of a domain over an enum load without a conflict');
 done_testing();

@@ -44,6 +44,12 @@ CREATE TABLE item (id serial PRIMARY KEY, purchase int, customer text); CREATE T
 CREATE TABLE profile (id int PRIMARY KEY, email text, photo text);
 INSERT INTO profile SELECT id, 'old', $long FROM generate_series(1, 40) id;
 CREATE TABLE task (id int PRIMARY KEY); INSERT INTO task VALUES (1); CREATE TABLE done (id int);
+CREATE TABLE sale (id bigserial, day int, PRIMARY KEY (id, day)) PARTITION BY LIST (day);
+CREATE TABLE sales PARTITION OF sale DEFAULT; SELECT setval('sale_id_seq', 30000);
+CREATE TABLE job (id int GENERATED ALWAYS AS IDENTITY (START 40000 CYCLE) PRIMARY KEY);
+CREATE TABLE login (name text); CREATE UNIQUE INDEX ON login (lower(name));
+CREATE TABLE mention (by_text text, by_number numeric(10, 2), by_slip serial);
+CREATE TABLE price (id int PRIMARY KEY, amount int); INSERT INTO price VALUES (50000, 5);
 CHECKPOINT;
 SQL
 $cluster->run_ok(qw(pg_haops status --wait 90 --data), $cluster->data('n1'));
@@ -63,6 +69,13 @@ SELECT nextval('by_program') FROM generate_series(1, 50);
 BEGIN; DELETE FROM task; INSERT INTO done VALUES (1); COMMIT;
 BEGIN; CREATE INDEX ON done (id); INSERT INTO done VALUES (2); COMMIT;
 BEGIN; CREATE TEMP TABLE scratch (id int); INSERT INTO done VALUES (3); COMMIT;
+INSERT INTO sale (day) VALUES (111), (111); INSERT INTO job DEFAULT VALUES; INSERT INTO login VALUES ('Sam');
+INSERT INTO mention VALUES ('30001', 0, 0); INSERT INTO mention VALUES ('job 40000', 0, 0);
+INSERT INTO mention VALUES ('sam', 0, 0); INSERT INTO mention VALUES ('ORD007000', 0, 0);
+INSERT INTO mention VALUES ('', 7000, 0); INSERT INTO mention VALUES ('', 0, 7000);
+INSERT INTO mention VALUES ('nothing', 0, 0); INSERT INTO job DEFAULT VALUES;
+BEGIN; ALTER TABLE price ADD CHECK (amount > 0); UPDATE price SET amount = amount * 100; COMMIT;
+INSERT INTO price VALUES (50001, 900);
 $small_commits
 UPDATE profile SET photo = reverse($long) WHERE id = 1; UPDATE profile SET photo = 'short' WHERE id = 1;
 VACUUM profile, wallet;
@@ -76,6 +89,7 @@ $rows->use_database('shop');
 $rows->sql(<<'SQL');
 UPDATE wallet SET coins = coins - 5 WHERE id = 2; UPDATE wallet SET coins = coins + 5 WHERE id = 3;
 INSERT INTO purchase (customer) VALUES ('new'); DELETE FROM task; INSERT INTO done VALUES (1);
+INSERT INTO sale (day) VALUES (222); INSERT INTO job DEFAULT VALUES; DELETE FROM job; INSERT INTO login VALUES ('SAM');
 SQL
 $cluster->start($old);
 my $file = $cluster->until_true(sub { (glob $cluster->state_file($old, 'lost/*/rows.sql'))[0] }, 'the rows are saved');
@@ -108,7 +122,11 @@ like($list, qr/wallet\|id = 1\|\|another row of its transaction.*"90".*"100".*\|
 is($rows->sql("SELECT string_agg(p.customer || i.customer, ' '), (SELECT count(*) FROM outbox)
 	FROM item i JOIN purchase p ON p.id = purchase"), 'backback|0',
 	'nothing that names a reused id is loaded, although no foreign key tells of it');
-like($list, qr/^public\.outbox\|.*may depend on an earlier one/m, 'the list says why');
+like($list, qr/^public\.outbox\|.*may depend on transaction \d+ .* 7000 of public\.purchase/m, 'the list says why');
+is($rows->sql('INSERT INTO job DEFAULT VALUES; SELECT (SELECT count(*) FROM sale), min(id), count(*) FROM job'),
+	'1|40001|2', 'a number that was given out again stays out, whatever the key, and also if its row is gone');
+is($rows->sql("SELECT string_agg(by_text, ' ') FROM mention"), 'nothing', 'other keys and spellings are found too');
+is($rows->sql('SELECT sum(amount) FROM price'), 5, 'rows that follow a migration of the data stay out with it');
 is($rows->sql("SELECT string_agg(id::text, ' ' ORDER BY id) FROM done"), '1 3',
 	'a task is not done twice, and DDL keeps its transaction out, unless it was temporary');
 is($rows->sql("SELECT count(*), min(email), max(email), min(length(photo)) FROM profile"), '20|new|new|5',
