@@ -32,8 +32,8 @@ typedef struct HaRestore
 	bool quiet;					  /* no progress is told */
 	HaUs limit_us;				  /* for each phase; 0 = none */
 	HaRestoreUse use;
-	bool keeps_wal;		/* HA_RESTORE_WORK gets all WAL since the start of the backup. */
 	const char *config; /* This directory gets the configuration files; NULL means the data directory. */
+	bool keeps_wal;		/* HA_RESTORE_WORK gets all WAL since the start of the backup. */
 	bool takes_files;	/* The repository is a temporary copy, so the backup's files are linked, and then changed. */
 
 	const char *const *pgbackrest_options; /* These end with NULL, and say whether it is a delta; NULL = none. */

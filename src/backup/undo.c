@@ -77,11 +77,10 @@ check_commit(Search *search, const HaWalRecord *record, HaCommitMatch match)
 	if (drops.text[0] != '\0')
 		return ha_fault(
 			&search->refusal,
-			ha_path(
-				"to get a dropped or truncated table back, use restore --table TABLE --before-drop; "
-				"for anything else, also the chunks of a hypertable, get the whole server as it was with --to " HA_LSN_FORMAT
-				" --data DIR",
-				HA_LSN_ARGS(record->start))
+			ha_path("to get a dropped or truncated table back, use restore --table TABLE --before-drop; "
+					"for anything else, also the chunks of a hypertable, get the whole server as it was with "
+					"--to " HA_LSN_FORMAT " --data DIR",
+					HA_LSN_ARGS(record->start))
 				.text,
 			"--undo cannot reverse %.800s, in the commit at " HA_LSN_FORMAT, drops.text, HA_LSN_ARGS(record->start));
 	return check_one_table(search);

@@ -59,7 +59,8 @@ WITH RECURSIVE gone AS (
     FROM dependent JOIN pg_statistic_ext s ON classid = 'pg_statistic_ext'::regclass AND s.oid = objid
 )
 SELECT object, relation, stage > 2, index, statement FROM (TABLE piece UNION ALL
-  SELECT 7, 0, object, relation, 0, format('COMMENT ON %s %s IS %L', CASE classoid WHEN 'pg_class'::regclass THEN 'INDEX'
+  SELECT 7, 0, object, relation, 0, format('COMMENT ON %s %s IS %L', CASE classoid
+      WHEN 'pg_class'::regclass THEN 'INDEX'
       WHEN 'pg_constraint'::regclass THEN 'CONSTRAINT' WHEN 'pg_trigger'::regclass THEN 'TRIGGER' ELSE 'STATISTICS' END,
       (pg_identify_object(classoid, objoid, 0)).identity, description)
     FROM piece JOIN pg_description ON objoid = object) p

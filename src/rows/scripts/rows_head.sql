@@ -1,5 +1,6 @@
 -- The script of rows/export.h begins with this in each database. The sections of the tables then only fill temporary
--- tables, and the attempts of rows_tail.sql do all the work. So a file that is cut short changes nothing, and psql reports its \if.
+-- tables, and the attempts of rows_tail.sql do all the work. So a file that is cut short changes nothing, and psql
+-- reports its \if.
 \if true
 \if :{?dry_run}
 \else
@@ -32,7 +33,7 @@ CREATE TEMP VIEW haops_table AS SELECT * FROM pg_temp.haops_section WHERE pass =
 CREATE TEMP TABLE haops_column (number integer, place integer, name name, type text, full_type text, differs boolean,
   is_new boolean, initial text);
 -- A step changes a row from `expected` to `wanted`; NULL means that there is no row. It follows the step `previous` of
--- the same row, or is the first one if that is 0. Other transactions are known to have written the `overwritten` places.
+-- the same row, or is the first one if that is 0. Others are known to have written the `overwritten` places.
 CREATE TEMP TABLE haops_rows (id integer, previous integer, commit integer, expected text[], wanted text[],
   overwritten integer[]);
 -- Only an undo has statements, which bring back dropped columns. The late ones follow the values.

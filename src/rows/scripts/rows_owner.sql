@@ -98,7 +98,8 @@ BEGIN
 END $$;
 
 -- Only the order in which the application uses the tables may get all locks. The table at which one order has failed
--- comes earlier in that order, so the next one begins with it. An owner who may not update a table cannot lock its rows.
+-- comes earlier in that order, so the next one begins with it. An owner who may not update a table cannot lock its
+-- rows either.
 CREATE FUNCTION pg_temp.haops_take_all(is_exclusive boolean) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
   order_limit constant integer := 10;

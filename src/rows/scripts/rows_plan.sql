@@ -145,7 +145,8 @@ BEGIN
         FROM pg_temp.haops_step_%1$s
         UNION ALL
         SELECT row_id, turn + 1, r.*, CASE WHEN NOT is_taken
-          THEN pg_temp.haops_after(state, s.expected, s.wanted, s.overwritten, has_new_values) END, has_new_values, false
+          THEN pg_temp.haops_after(state, s.expected, s.wanted, s.overwritten, has_new_values) END,
+          has_new_values, false
         FROM s, LATERAL (SELECT * FROM pg_temp.haops_rows_%1$s WHERE previous = s.id AND previous <> 0 OFFSET 0) r)
       SELECT * FROM s WHERE turn > 1 $sql$, item.number);
   END IF;

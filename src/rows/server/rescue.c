@@ -101,7 +101,7 @@ recall(const KnownPage *page, OffsetNumber offset)
 static void
 read_version(Stored version, void *to)
 {
-	if (fflush(store) != 0 || pread(fileno(store), to, version.bytes, version.at) != (ssize_t) version.bytes)
+	if (fflush(store) != 0 || pread(fileno(store), to, version.bytes, (off_t) version.at) != (ssize_t) version.bytes)
 		fail_on_store();
 }
 
@@ -112,10 +112,12 @@ take_image(XLogReaderState *reader, uint8 block, KnownPage *page)
 {
 	PGAlignedBlock image;
 	Page bytes = (Page) image.data;
+	OffsetNumber last;
 
 	if (!RestoreBlockImage(reader, block, image.data))
 		ereport(ERROR, errmsg("could not read the image of a page: %s", reader->errormsg_buf));
-	for (OffsetNumber offset = FirstOffsetNumber; offset <= PageGetMaxOffsetNumber(bytes); offset++)
+	last = PageGetMaxOffsetNumber(bytes);
+	for (OffsetNumber offset = FirstOffsetNumber; offset <= last; offset++)
 	{
 		ItemId item = PageGetItemId(bytes, offset);
 
@@ -206,7 +208,7 @@ take_update(XLogReaderState *reader, KnownPage *page, StringInfo version)
 		remember(page, update->new_offnum, NULL, 0);
 		return;
 	}
-	if (prefix + suffix > 0)
+	if (prefix > 0 || suffix > 0)
 		read_version(old, old_bytes.data);
 	memcpy(&header, data, SizeOfHeapHeader);
 	data += SizeOfHeapHeader;

@@ -188,7 +188,8 @@ CREATE TABLE odd (id feeling PRIMARY KEY, language regconfig, price numeric(10, 
 INSERT INTO odd VALUES ('sad', 'simple', 1.2345, '订单'), ('glad', 'simple', 2, '');
 SQL
 $script = $rows->export($rows->commit("UPDATE odd SET language = 'plain', price = 0, note = 'wrong'"));
-$rows->sql(q{ALTER TABLE odd ALTER price TYPE numeric(10, 2); UPDATE odd SET note = U&'a\+01F600' WHERE id::mood = 'glad'});
+$rows->sql(q{ALTER TABLE odd ALTER price TYPE numeric(10, 2);
+	UPDATE odd SET note = U&'a\+01F600' WHERE id::mood = 'glad'});
 like(($rows->load($script))[1], qr/price of table public\.odd is now numeric\(10,2\).*does not fit.*1\.2345/s,
 	'a value is not rounded for a narrowed column');
 $rows->sql('ALTER TABLE odd ALTER price TYPE numeric(12, 5)');
