@@ -308,7 +308,9 @@ ha_cmd_backups(int argc, char **argv)
 		return code;
 	if (given.list.since != NULL && given.list.since[0] == '\0' && given.list.filter.table == NULL)
 		return ha_command_misuse(&command, "--commits needs a time, or --table");
-	if ((given.list.filter.database != NULL || given.list.filter.role != NULL || given.list.filter.application != NULL) && given.list.since == NULL)
+	if ((given.list.filter.database != NULL || given.list.filter.role != NULL ||
+		 given.list.filter.application != NULL) &&
+		given.list.since == NULL)
 		return ha_command_misuse(&command, "--database, --role and --application need --commits");
 	if (given.list.since == NULL && given.list.filter.table != NULL)
 		given.list.since = "";
@@ -328,7 +330,7 @@ ha_cmd_backups(int argc, char **argv)
 	}
 	ok = ok && ha_catalog_open(&catalog, &repository, &fault) &&
 		(given.list.since != NULL ? ha_commit_list_print(&given.list, &catalog, &fault) :
-								 (windows = read_settled_windows(&catalog, &fault)) != NULL);
+									(windows = read_settled_windows(&catalog, &fault)) != NULL);
 	code = !ok ? ha_command_fail(&command, &fault) : windows == NULL ? HA_EXIT_OK : show_catalog(&catalog, windows);
 	ha_catalog_close(&catalog);
 	return (int) (code == HA_EXIT_OK && !well ? HA_EXIT_UNHEALTHY : code);

@@ -153,7 +153,8 @@ my $values = $rows->sql($people);
 $first = $rows->commit('DELETE FROM m.person WHERE id = 1; ALTER TABLE m.person DROP land, DROP story, DROP badge;
 	INSERT INTO m.migrations VALUES (2)');
 $final = $rows->commit("INSERT INTO m.person VALUES (7, 'later')");
-like($rows->refusal("$first..$final"), qr/dropped a column of m\..*this commit alone/s, 'a range with a dropped column');
+like($rows->refusal("$first..$final"), qr/dropped a column of m\..*this commit alone/s,
+	'a range with a dropped column');
 ($list, $told) = $rows->load($rows->export($first));
 is($rows->sql($people), $values, 'dropped columns come back with their values') or diag $told;
 is($rows->sql('SELECT land, (SELECT count(*) FROM m.migrations) FROM m.person WHERE id = 7'), 'cn|0',
