@@ -6,6 +6,7 @@
 CREATE TEMP TABLE haops_link (id integer, previous integer, commit integer, has_conflict boolean);
 CREATE TEMP TABLE haops_word (id integer, commit integer, word text COLLATE "C", is_written boolean, parents oid[]);
 CREATE TEMP TABLE haops_unique (id bigint GENERATED ALWAYS AS IDENTITY, commit integer, target oid, words text[]);
+CREATE TEMP TABLE haops_reused (number integer, attname name);
 CREATE TEMP TABLE haops_follower (earlier integer, later integer, cause text);
 CREATE INDEX ON pg_temp.haops_follower (earlier);
 
@@ -46,6 +47,8 @@ CREATE FUNCTION pg_temp.haops_keys(item pg_temp.haops_table) RETURNS SETOF name[
     GROUP BY indexrelid
   UNION
   SELECT ARRAY[attname] FROM pg_temp.haops_field WHERE number = item.number AND (counter IS NOT NULL OR is_random)
+  UNION
+  SELECT ARRAY[attname] FROM pg_temp.haops_reused WHERE number = item.number
 $$;
 
 -- This function notes the words of the steps after one commit, and the unique values of those before another.
@@ -104,15 +107,21 @@ BEGIN
     WHERE reason IS NULL AND number = later;
 END $$;
 
--- A migration that has updated rows may have changed what their values mean, as from euros to cents.
-CREATE FUNCTION pg_temp.haops_list_after_migration(section integer) RETURNS void LANGUAGE plpgsql AS $$
+-- A migration may have changed what the values of a table mean, as from euros to cents. It has then updated the rows,
+-- or has given the name of the table or of a column to another one, unless it was repeated here.
+CREATE FUNCTION pg_temp.haops_list_after_migration(item pg_temp.haops_table) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   EXECUTE format($sql$ UPDATE pg_temp.haops_commit c
-    SET reason = format('its transaction may depend on transaction %%s in this list, by its DDL and updates', m.xid)
-    FROM (SELECT number, xid FROM pg_temp.haops_commit WHERE has_ddl AND number IN (SELECT commit
-      FROM pg_temp.haops_step_%1$s WHERE expected IS NOT NULL AND wanted IS NOT NULL) ORDER BY number LIMIT 1) m
+    SET reason = format('its transaction may depend on transaction %%s in this list, by its migration', m.xid)
+    FROM (SELECT number, xid FROM pg_temp.haops_commit WHERE has_ddl AND number IN (
+        SELECT commit FROM pg_temp.haops_step_%1$s WHERE expected IS NOT NULL AND wanted IS NOT NULL
+        UNION ALL SELECT commit FROM pg_temp.haops_lost_name n WHERE relation = $1 AND (
+          (attribute, name) = (0, (SELECT relname FROM pg_class WHERE oid = $1))
+          OR (attribute, name) IN (SELECT attnum, attname FROM pg_attribute WHERE attrelid = $1
+            AND attname IN (SELECT name FROM pg_temp.haops_column WHERE number = %1$s AND type IS NOT NULL))))
+      ORDER BY number LIMIT 1) m
     WHERE reason IS NULL AND c.number > m.number AND c.number IN (SELECT commit FROM pg_temp.haops_step_%1$s) $sql$,
-    section);
+    item.number) USING item.name::regclass::oid;
 END $$;
 
 CREATE FUNCTION pg_temp.haops_link_steps() RETURNS void LANGUAGE plpgsql AS $$
@@ -128,7 +137,7 @@ BEGIN
     WHERE reason IS NULL AND number IN (SELECT number FROM pg_temp.haops_commit
       LEFT JOIN (SELECT commit, count(*) FROM pg_temp.haops_link GROUP BY commit) l ON commit = number
       WHERE step_count <> coalesce(count, 0));
-  PERFORM pg_temp.haops_list_after_migration(number) FROM pg_temp.haops_table
+  PERFORM pg_temp.haops_list_after_migration(t) FROM pg_temp.haops_table t
     WHERE EXISTS (SELECT FROM pg_temp.haops_commit WHERE has_ddl);
 END $$;
 

@@ -38,7 +38,9 @@ CREATE TEMP TABLE haops_rows (id integer, previous integer, commit integer, expe
   overwritten integer[]);
 -- Only an undo has statements, which bring back dropped columns. The late ones follow the values.
 CREATE TEMP TABLE haops_statement (number integer, name text, is_late boolean, statement text);
--- Only lost commits have these two. A commit with a reason is left out.
+CREATE TEMP TABLE haops_owned (number integer, sequence oid, file oid);
+-- Only lost commits have these three. A commit with a reason is left out.
 CREATE TEMP TABLE haops_commit (number integer PRIMARY KEY, xid bigint, committed text, step_count bigint,
   has_ddl boolean, reason text);
+CREATE TEMP TABLE haops_lost_name (commit integer, relation oid, attribute smallint, name name);
 CREATE TEMP TABLE haops_sequence (name text, value bigint, logged bigint, is_called boolean, is_at_fork boolean);

@@ -91,9 +91,8 @@ BEGIN
       JOIN pg_database d ON d.oid = database AND datname = current_database()
       JOIN pg_control_system() ON system_identifier = system LOOP
     RAISE 'table % has been renamed to %, and another table has its name', item.name, item.relation
-      USING ERRCODE = 'wrong_object_type', HINT = 'Nothing was changed in this database. In the section of this table,'
-        ' write the new name into the line with haops_section, or delete the line with haops_identity to load the rows'
-        ' into the other table.';
+      USING ERRCODE = 'wrong_object_type', HINT = 'Nothing was changed in this database. Replace the name in the file,'
+        ' or delete the lines with haops_identity from its sections to load the rows into the other table.';
   END LOOP;
 END $$;
 

@@ -106,9 +106,12 @@ BEGIN
   END IF;
 
 -- The section of a dropped column has the other values too if its key can be used again. They must all be the same.
+-- A sequence that was restarted has another file, and gives out its keys again.
   IF item.pass > 1 THEN
     EXECUTE format('UPDATE pg_temp.haops_found_%s SET overwritten = ARRAY(SELECT generate_subscripts(expected, 1))'
-      ' WHERE present[:cardinality(expected)] <> expected', item.number);
+      ' WHERE present[:cardinality(expected)] <> expected OR $1', item.number)
+      USING EXISTS (SELECT FROM pg_temp.haops_owned JOIN pg_class ON oid = sequence
+        WHERE number = item.number AND relkind = 'S' AND relfilenode <> file);
   END IF;
 
 -- A key is free for an insert if another change of this file takes its present row away.

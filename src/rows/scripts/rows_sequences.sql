@@ -58,27 +58,39 @@ BEGIN
   RETURN result;
 END $$;
 
+-- A text such as ORD-7001 can come from a sequence too.
+CREATE FUNCTION pg_temp.haops_number(value text, category "char") RETURNS numeric IMMUTABLE RETURN CASE
+  WHEN category = 'S' THEN substring(value FROM '[0-9]{1,19}$')
+  ELSE substring(value FROM '^-?[0-9]{1,19}$') END::numeric;
+
 -- A number that was given out again means another row now, even if that row is gone, or if the key has more columns.
--- Where that is in doubt, the table tells.
+-- Where that is in doubt, the table tells. So it is for any part of a key, which the application may have filled from
+-- the sequence by itself.
 CREATE FUNCTION pg_temp.haops_refuse_reused(given jsonb) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
   field record;
 BEGIN
-  FOR field IN SELECT f.*, low, sure, seqincrement, (given ->> c.id::oid::text)::numeric AS until
-      FROM pg_temp.haops_field f JOIN pg_temp.haops_counter c ON c.id = f.counter WHERE typcategory = 'N' LOOP
+  FOR field IN SELECT f.*, c.id, low, sure, seqincrement, until
+      FROM pg_temp.haops_field f JOIN pg_temp.haops_table t USING (number) JOIN pg_temp.haops_counter c
+        ON c.id = f.counter OR f.counter IS NULL AND parents IS NULL AND key_count > 1 AND place <= key_count,
+        CAST(given ->> c.id::oid::text AS numeric) until
+      WHERE typcategory IN ('N', 'S') AND adds_or_removes AND (until - low) * seqincrement > 0 LOOP
     EXECUTE format('INSERT INTO pg_temp.haops_key SELECT id, ARRAY[wanted[%2$s]] FROM pg_temp.haops_step_%1$s'
-      ' WHERE expected IS NULL AND conflict IS NULL AND pg_temp.haops_is_between(wanted[%2$s]::numeric, $1, $2, $3)',
-      field.number, field.place) USING field.low, field.until, field.seqincrement;
-    WITH reused AS (DELETE FROM pg_temp.haops_key
-        WHERE pg_temp.haops_is_between(value[1]::numeric, field.sure, field.until, field.seqincrement) RETURNING id)
+      ' WHERE expected IS NULL AND conflict IS NULL'
+      ' AND pg_temp.haops_is_between(pg_temp.haops_number(wanted[%2$s], $4), $1, $2, $3)', field.number, field.place)
+      USING field.low, field.until, field.seqincrement, field.typcategory;
+    WITH reused AS (DELETE FROM pg_temp.haops_key WHERE field.counter IS NOT NULL AND pg_temp.haops_is_between(
+          pg_temp.haops_number(value[1], field.typcategory), field.sure, field.until, field.seqincrement) RETURNING id)
       INSERT INTO pg_temp.haops_refused
-      SELECT field.number, id, format('sequence %s has given out its number again', field.counter) FROM reused;
+      SELECT field.number, id, format('sequence %s has given out its number again', field.id) FROM reused;
     IF EXISTS (TABLE pg_temp.haops_key) THEN
       ANALYZE pg_temp.haops_key (id);
       PERFORM pg_temp.haops_as_owner(field.attrelid, format('INSERT INTO pg_temp.haops_refused SELECT %s, id, %L'
         ' FROM pg_temp.haops_key k WHERE EXISTS (SELECT FROM %s t WHERE %s)', field.number,
-        format('another row has its number from sequence %s', field.counter), field.attrelid::regclass,
+        format('another row has its number, which may be from sequence %s', field.id), field.attrelid::regclass,
         pg_temp.haops_equals(field.attrelid, field.attname, 'k.value[1]')));
+      INSERT INTO pg_temp.haops_reused SELECT field.number, field.attname
+        WHERE EXISTS (SELECT FROM pg_temp.haops_refused JOIN pg_temp.haops_key USING (id));
       TRUNCATE pg_temp.haops_key;
     END IF;
   END LOOP;

@@ -20,6 +20,7 @@
 #include "rows/server/dropped_columns.h"
 #include "rows/server/lineage.h"
 #include "rows/server/summary.h"
+#include "utils/builtins.h"
 #include "utils/datum.h"
 #include "utils/lsyscache.h"
 
@@ -170,6 +171,60 @@ note_dropped_column(HaWork *work, const Step *step)
 								ha_summary_name_of(((Form_pg_attribute) GETSTRUCT(step->before))->attrelid)));
 }
 
+/* ---- Names that lost commits have given up ---- */
+
+static void
+add_lost_name(HaWork *work, HaLostName name)
+{
+	MemoryContext caller = MemoryContextSwitchTo(work->context);
+	HaLostName *copy = palloc(sizeof(name));
+
+	*copy = name;
+	work->lost_names = lappend(work->lost_names, copy);
+	MemoryContextSwitchTo(caller);
+}
+
+static void
+note_table_name(HaWork *work, const Step *step)
+{
+	Form_pg_class table = (Form_pg_class) GETSTRUCT(step->either);
+
+	if (step->before == NULL || is_temporary(step))
+		return;
+	if (step->after == NULL || ((Form_pg_class) GETSTRUCT(step->after))->relnamespace != table->relnamespace ||
+		namestrcmp(&((Form_pg_class) GETSTRUCT(step->after))->relname, NameStr(table->relname)) != 0)
+		add_lost_name(work, (HaLostName){step->commit, table->oid, 0, table->relname});
+}
+
+/* The rows are read as the table is at the end, so what was written to a dropped column is not seen. */
+static void
+hinder_writers(const HaWork *work, Oid table, uint32 before_commit)
+{
+	const char *reason = psprintf("it has changed %s, which then lost a column", ha_summary_name_of(table));
+
+	for (uint32 number = 1; number <= work->change_count; number++)
+	{
+		const HaChange *change = ha_work_change(work, number);
+		const HaChangedFile *file = ha_work_file(work, change);
+
+		if (file != NULL && file->oid == table && change->commit != 0 && change->commit < before_commit)
+			ha_work_hinder(work, change->commit, HA_OBSTACLE_FILE, reason);
+	}
+}
+
+static void
+note_column_name(HaWork *work, const Step *step)
+{
+	Form_pg_attribute column = (Form_pg_attribute) GETSTRUCT(step->either);
+
+	if (step->before == NULL || step->after == NULL || is_temporary(step))
+		return;
+	if (namestrcmp(&((Form_pg_attribute) GETSTRUCT(step->after))->attname, NameStr(column->attname)) != 0)
+		add_lost_name(work, (HaLostName){step->commit, column->attrelid, column->attnum, column->attname});
+	if (ha_dropped_columns_is_drop(step->before, step->after))
+		hinder_writers(work, column->attrelid, step->commit);
+}
+
 /* ---- What counts ---- */
 
 /* Adds words such as "constraint orders_pkey". Returns false if another row names the object better. */
@@ -250,6 +305,11 @@ ha_definitions_judge(HaWork *work)
 	{
 		visit_steps(work, AttributeRelationId, note_dropped_column);
 		ha_dropped_columns_plan(work);
+	}
+	else
+	{
+		visit_steps(work, RelationRelationId, note_table_name);
+		visit_steps(work, AttributeRelationId, note_column_name);
 	}
 	visit_steps(work, InvalidOid, judge_step);
 	for (uint32 commit = 1; commit <= work->commit_count; commit++)

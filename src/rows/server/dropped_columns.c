@@ -7,7 +7,9 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
+#include "access/relation.h"
 #include "access/table.h"
+#include "catalog/dependency.h"
 #include "catalog/pg_description.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
@@ -227,6 +229,24 @@ write_rows(const HaColumns *columns, Oid partition, uint64 *count, FILE *out)
 	table_close(relation, AccessShareLock);
 }
 
+/* Rows that the section identifies by their key alone rely on its sequence. */
+static void
+write_sequences(const HaColumns *columns, FILE *out)
+{
+	ListCell *cell;
+
+	if (columns->needs_all)
+		return;
+	foreach (cell, getOwnedSequences(columns->table))
+	{
+		Relation sequence = relation_open(lfirst_oid(cell), AccessShareLock);
+
+		fprintf(out, "INSERT INTO pg_temp.haops_owned VALUES (%u, %u, %u);\n", ha_summary_next_section(),
+				RelationGetRelid(sequence), sequence->rd_rel->relfilenode);
+		relation_close(sequence, AccessShareLock);
+	}
+}
+
 static void
 write_section(const HaWork *work, Oid table, FILE *out)
 {
@@ -238,6 +258,7 @@ write_section(const HaWork *work, Oid table, FILE *out)
 
 	if (get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE)
 		partitions = find_all_inheritors(table, NoLock, NULL);
+	write_sequences(&columns, out);
 	ha_columns_write_head(&columns, false, out);
 	foreach (cell, partitions)
 	{

@@ -37,6 +37,20 @@ write_commits(const HaWork *work, FILE *out)
 	}
 }
 
+static void
+write_names(const HaWork *work, FILE *out)
+{
+	ListCell *cell;
+
+	foreach (cell, work->lost_names)
+	{
+		const HaLostName *lost = lfirst(cell);
+
+		fprintf(out, "INSERT INTO pg_temp.haops_lost_name VALUES (%u, %u, %d, %s);\n", lost->commit, lost->table,
+				lost->number, quote_literal_cstr(NameStr(lost->name)));
+	}
+}
+
 /* Finds the last record of each sequence before the lost WAL, or else its first one within. */
 static void
 find_sequences(const HaWork *work)
@@ -76,6 +90,7 @@ ha_lost_commits_write(const HaWork *work, FILE *out)
 	const HaChangedFile *file;
 
 	write_commits(work, out);
+	write_names(work, out);
 	find_sequences(work);
 	hash_seq_init(&scan, work->files);
 	while ((file = hash_seq_search(&scan)) != NULL)

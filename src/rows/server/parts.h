@@ -67,6 +67,15 @@ typedef struct HaDroppedColumn
 	AttrNumber number;
 } HaDroppedColumn;
 
+/* A lost commit has dropped or renamed this column, or this table if the number is 0. */
+typedef struct HaLostName
+{
+	uint32 commit;
+	Oid table;
+	AttrNumber number;
+	NameData name;
+} HaLostName;
+
 typedef struct HaWork
 {
 	HaRowsDirection direction;
@@ -82,6 +91,7 @@ typedef struct HaWork
 	List *tables;	/* These are HaChangedTable, in the order of their first changes. */
 	List *catalogs; /* So are these. */
 	List *dropped;	/* These are the HaDroppedColumn that the undo brings back. */
+	List *lost_names;
 } HaWork;
 
 static inline HaChange *

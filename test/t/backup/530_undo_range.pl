@@ -171,10 +171,12 @@ $rows->sql(<<'SQL');
 CREATE TABLE seat (id int PRIMARY KEY, guest text, allergy text);
 INSERT INTO seat VALUES (1, 'Ann', 'nuts'), (2, 'Bob', 'milk');
 CREATE TABLE guest (id serial PRIMARY KEY, name text, allergy text); INSERT INTO guest VALUES (1, 'Ann', 'nuts');
+CREATE TABLE visitor (id serial PRIMARY KEY, allergy text); INSERT INTO visitor VALUES (DEFAULT, 'nuts');
 SQL
-$script = $rows->export($rows->commit('ALTER TABLE seat DROP allergy; ALTER TABLE guest DROP allergy'));
-$rows->sql("DELETE FROM seat WHERE id = 1; INSERT INTO seat VALUES (1, 'Dan'); UPDATE guest SET name = 'Anne'");
-like(($rows->load($script))[0], qr/\Apublic\.seat\|id = 1\|allergy\|.*'nuts'.*\z/,
+$script = $rows->export($rows->commit(join ';', map { "ALTER TABLE $_ DROP allergy" } qw(seat guest visitor)));
+$rows->sql("DELETE FROM seat WHERE id = 1; INSERT INTO seat VALUES (1, 'Dan'); UPDATE guest SET name = 'Anne';
+	TRUNCATE visitor RESTART IDENTITY; INSERT INTO visitor DEFAULT VALUES");
+is(join(' ', ($rows->load($script))[0] =~ /^public\.(\w+)\|id = 1\|allergy\|.*'nuts'/mg), 'seat visitor',
 	'a value is listed if its key may have gone to another row');
 is($rows->sql("SELECT string_agg(concat(guest, allergy), ' ' ORDER BY id), (SELECT allergy FROM guest) FROM seat"),
 	'Dan Bobmilk|nuts', 'an unchanged row gets its value, and so does one whose key is from a sequence');

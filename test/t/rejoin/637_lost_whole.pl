@@ -50,6 +50,8 @@ CREATE TABLE job (id int GENERATED ALWAYS AS IDENTITY (START 40000 CYCLE) PRIMAR
 CREATE TABLE login (name text); CREATE UNIQUE INDEX ON login (lower(name));
 CREATE TABLE mention (by_text text, by_number numeric(10, 2), by_slip serial);
 CREATE TABLE price (id int PRIMARY KEY, amount int); INSERT INTO price VALUES (50000, 5);
+CREATE TABLE fee (LIKE price INCLUDING ALL); CREATE TABLE tax (LIKE price INCLUDING ALL);
+CREATE SEQUENCE tickets START 60000; CREATE TABLE ticket (id int, day int, PRIMARY KEY (id, day));
 CHECKPOINT;
 SQL
 $cluster->run_ok(qw(pg_haops status --wait 90 --data), $cluster->data('n1'));
@@ -76,6 +78,10 @@ INSERT INTO mention VALUES ('', 7000, 0); INSERT INTO mention VALUES ('', 0, 700
 INSERT INTO mention VALUES ('nothing', 0, 0); INSERT INTO job DEFAULT VALUES;
 BEGIN; ALTER TABLE price ADD CHECK (amount > 0); UPDATE price SET amount = amount * 100; COMMIT;
 INSERT INTO price VALUES (50001, 900);
+INSERT INTO fee VALUES (50002, 8); ALTER TABLE fee ADD cents int; ALTER TABLE fee DROP amount;
+ALTER TABLE fee RENAME cents TO amount; INSERT INTO fee VALUES (50003, 900);
+DROP TABLE tax; CREATE TABLE tax (id int PRIMARY KEY, amount int); INSERT INTO tax VALUES (50004, 900);
+INSERT INTO ticket VALUES (nextval('tickets'), 111); INSERT INTO mention VALUES ('ticket 60000', 0, 0);
 $small_commits
 UPDATE profile SET photo = reverse($long) WHERE id = 1; UPDATE profile SET photo = 'short' WHERE id = 1;
 VACUUM profile, wallet;
@@ -90,6 +96,7 @@ $rows->sql(<<'SQL');
 UPDATE wallet SET coins = coins - 5 WHERE id = 2; UPDATE wallet SET coins = coins + 5 WHERE id = 3;
 INSERT INTO purchase (customer) VALUES ('new'); DELETE FROM task; INSERT INTO done VALUES (1);
 INSERT INTO sale (day) VALUES (222); INSERT INTO job DEFAULT VALUES; DELETE FROM job; INSERT INTO login VALUES ('SAM');
+INSERT INTO ticket VALUES (nextval('tickets'), 222);
 SQL
 $cluster->start($old);
 my $file = $cluster->until_true(sub { (glob $cluster->state_file($old, 'lost/*/rows.sql'))[0] }, 'the rows are saved');
@@ -126,7 +133,9 @@ like($list, qr/^public\.outbox\|.*may depend on transaction \d+ .* 7000 of publi
 is($rows->sql('INSERT INTO job DEFAULT VALUES; SELECT (SELECT count(*) FROM sale), min(id), count(*) FROM job'),
 	'1|40001|2', 'a number that was given out again stays out, whatever the key, and also if its row is gone');
 is($rows->sql("SELECT string_agg(by_text, ' ') FROM mention"), 'nothing', 'other keys and spellings are found too');
-is($rows->sql('SELECT sum(amount) FROM price'), 5, 'rows that follow a migration of the data stay out with it');
+is($rows->sql('SELECT count(*) FROM (TABLE price UNION TABLE fee UNION TABLE tax) t'), 1,
+	'rows whose meaning a migration may have changed stay out with it');
+is($rows->sql('TABLE ticket'), '60000|222', 'so does a number that the application has taken from the sequence again');
 is($rows->sql("SELECT string_agg(id::text, ' ' ORDER BY id) FROM done"), '1 3',
 	'a task is not done twice, and DDL keeps its transaction out, unless it was temporary');
 is($rows->sql("SELECT count(*), min(email), max(email), min(length(photo)) FROM profile"), '20|new|new|5',
