@@ -55,7 +55,7 @@ sub keep_secret
 sub commit_near_end_of_page
 {
 	my $room = "(8192 - (pg_current_wal_insert_lsn() - '0/0') % 8192)::int";
-	my $commit = "SELECT pg_logical_emit_message(true, 'pad', repeat('x', ($room + 8192 - 160) % 8192))";
+	my $commit = "SELECT pg_logical_emit_message(true, 'pad', repeat('x', ($room + 8192 - 216) % 8192))";
 
 	return $cluster->until_true(sub { $backup->sql($commit); $backup->sql("SELECT $room < 100") eq 't' },
 		'a commit ends near the end of a page');

@@ -115,6 +115,9 @@ subtest 'a subscription confirms only what the standby has' => sub
 	ok($cluster->until_true($has_row, 'it is applied'), 'applying waits for no standby');
 	$publisher->until_true(sub { $publisher->sql('n1', "SELECT 1 FROM pg_stat_replication WHERE write_lsn >= '$lsn'") },
 		'feedback');
+	$lsn = $cluster->sql($leader, 'SELECT pg_current_wal_insert_lsn()');
+	$cluster->until_true(sub { $cluster->sql($leader, "SELECT pg_current_wal_flush_lsn() >= '$lsn'") eq 't' },
+		'its commit is on the disk');
 	like(fail_over(), qr/\b0 commits/, 'nothing counts as lost');
 	is($cluster->until_true($has_row, 'it comes again'), 1, 'because the publisher sends the row again');
 	$cluster->sql($leader, 'DROP SUBSCRIPTION s');
