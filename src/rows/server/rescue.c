@@ -414,11 +414,12 @@ ha_rescue_run(const HaWork *work)
 HeapTuple
 ha_rescue_get(uint32 change, HaSide side)
 {
+	const Wanted key = {change, side};
 	const Wanted *found = NULL;
 	HeapTuple tuple;
 
 	if (wanted_count > 0)
-		found = bsearch(&(Wanted){change, side}, wanted, wanted_count, sizeof(Wanted), compare_wanted);
+		found = bsearch(&key, wanted, wanted_count, sizeof(Wanted), compare_wanted);
 	if (found == NULL || found->version.bytes == 0)
 		return NULL;
 	tuple = palloc0(HEAPTUPLESIZE + found->version.bytes);
