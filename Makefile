@@ -26,7 +26,7 @@ API_SQL = runtime/server/00_header runtime/server/10_schema cluster/server/clust
 	inspect/server/indexes/index_samples inspect/server/indexes/index_usage \
 	inspect/server/replication inspect/server/statements \
 	$(addprefix inspect/server/history/,history statement_history lock_history error_history slowdowns) \
-	inspect/server/history/plan_history inspect/server/history/growth \
+	$(addprefix inspect/server/history/,plan_history run_history growth) \
 	inspect/server/explain/explain inspect/server/tables inspect/server/health inspect/server/sequences \
 	inspect/server/monitor/samples inspect/server/vacuum inspect/server/logical inspect/server/inspect_objects \
 	inspect/server/inspect_checks inspect/server/inspect backup/server/backup backup/server/drills \
@@ -95,7 +95,8 @@ EXTENSION = pg_haops
 MODULE_big = pg_haops
 # What each commit runs lies together, and calls itself directly: its time is that of the cache misses.
 COMMIT = $(addprefix fence/server/,sessions writes fence acknowledge gate holders shmem) runtime/server/shmem \
-	$(addprefix inspect/server/history/,transactions ddl_hook shmem) $(addprefix backup/server/,drop_record name_record)
+	$(addprefix inspect/server/history/,transactions ddl_hook shmem) inspect/server/watch/watch \
+	$(addprefix backup/server/,drop_record name_record)
 # So does what each login runs: a new backend pays a page fault for each 64 kB of code that it touches.
 LOGIN = $(addprefix cluster/server/,admission usability blocked_logins) settings/server/logins \
 	settings/server/seen_logins runtime/server/no_jit

@@ -34,7 +34,7 @@ add_episode(const HaSlowdowns *episode, HaSlowdowns *found)
 {
 	for (const HaSlowdown *one = episode->slowdown; one < episode->slowdown + episode->count; one++)
 	{
-		bool is_wanted = one->added_s >= NOTABLE_S && found->count < HA_SLOWDOWNS_MAX;
+		bool is_wanted = one->may_begin && one->added_s >= NOTABLE_S && found->count < HA_SLOWDOWNS_MAX;
 
 		for (const HaSlowdown *other = found->slowdown; other < found->slowdown + found->count; other++)
 			is_wanted &= strcmp(other->database, one->database) != 0 || other->id != one->id;

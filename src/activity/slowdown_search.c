@@ -24,7 +24,8 @@ ha_search_read(HaSearch *search, HaActivityQuery query, uint32_t labels, int ord
 		return (HaRows){0};
 	tables[search->table_count++] = result.table;
 	ha_activity_table_sort(result.table, order);
-	return (HaRows){result.table, ha_activity_table_count(result.table), result.since_ms, result.until_ms};
+	return (HaRows){result.table, ha_activity_table_count(result.table), result.since_ms, result.until_ms,
+					result.longest_ms};
 }
 
 double

@@ -1,9 +1,8 @@
 /*
- * page_statement.c: the text and the plans of one statement; see page_activity.h.
+ * page_statement.c: the text, the plans and the watched runs of one statement; see page_activity.h.
  *
  * Stored rows become plans by the rules of inspect/server/history/plan_history.sql.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,6 +11,7 @@
 #include "web/page_parts.h"
 
 #define PLANS_SHOWN 6
+#define RUNS_SHOWN 3
 #define PLAN_LASTS_MS (2 * HA_DAY_MS) /* An unchanged plan is stored again each day. */
 #define NO_ROW (-1)
 
@@ -39,13 +39,12 @@ static json_t *
 ddl_before(HaPageReading *reading, const HaActivityRow *plan, const HaActivityRow *old)
 {
 	HaActivityQuery period = reading->period;
-	char steps[2048];
 	HaDdl ddl;
 
 	period.from_ms = old->value[HA_PLAN_AT_MS];
 	period.to_ms = plan->value[HA_PLAN_AT_MS];
-	snprintf(steps, sizeof(steps), "%s\n%s", plan->label[HA_PLAN_STEPS], old->label[HA_PLAN_STEPS]);
-	if (!ha_likeliest_ddl(&period, plan->label[HA_LABEL_DATABASE], steps, &ddl, &reading->fault))
+	if (!ha_likeliest_ddl(&period, plan->label[HA_LABEL_DATABASE], plan->label[HA_PLAN_TABLE_OIDS], &ddl,
+						  &reading->fault))
 		return NULL;
 	return ddl.id != 0 ? json_pack("{sI so}", "at", (json_int_t) ddl.at_ms, "text", lines_of(ddl.text)) : json_null();
 }
@@ -112,16 +111,17 @@ add_plan(HaPageReading *reading, int last, json_t *plans)
 	int newer = neighbour(table, last, -1);
 	int older = neighbour(table, first_row(table, last), 1);
 	HaActivityRow first = row_at(table, first_row(table, last));
+	bool is_change = older != NO_ROW && row_at(table, older).label[HA_PLAN_TEXT][0] != '\0';
 	int64_t until_ms = newer != NO_ROW ? row_at(table, newer).value[HA_PLAN_AT_MS] :
 										 row_at(table, last).value[HA_PLAN_AT_MS] + PLAN_LASTS_MS;
 	HaActivityRow old;
 	json_t *plan;
 
-	if (until_ms <= reading->period.from_ms || (newer != NO_ROW && older == NO_ROW))
+	if (until_ms <= reading->period.from_ms || (newer != NO_ROW && !is_change))
 		return true;
 	plan = of_plan(table, last);
 	json_object_set_new(plan, "until", newer != NO_ROW ? json_integer(until_ms) : json_null());
-	if (json_array_append_new(plans, plan) != 0 || older == NO_ROW)
+	if (json_array_append_new(plans, plan) != 0 || !is_change)
 		return true;
 	old = row_at(table, older);
 	json_object_set_new(plan, "before", of_plan(table, older));
@@ -153,15 +153,53 @@ add_plans(HaPageReading *reading, json_t *plans)
 	return ok;
 }
 
+/* ---- Watched runs ---- */
+
+static json_t *
+of_run(const HaActivityRow *run)
+{
+	HaCause cause = ha_run_cause(run);
+
+	return json_pack("{so so so sI so sb so so so so}", "db", ha_page_text(run->label[HA_LABEL_DATABASE]), "user",
+					 ha_page_text(run->label[HA_LABEL_USER]), "member", ha_page_text(run->label[HA_LABEL_MEMBER]), "at",
+					 (json_int_t) run->value[HA_RUN_AT_MS], "ms",
+					 ha_page_number((double) run->value[HA_RUN_TOTAL_US] / 1000), "canceled",
+					 run->value[HA_RUN_CANCELED] != 0, "text", lines_of(run->label[HA_RUN_TEXT]), "finding",
+					 ha_page_text(cause.words[HA_LANGUAGE_EN]), "finding_zh", ha_page_text(cause.words[HA_LANGUAGE_ZH]),
+					 "remedy", ha_page_text(cause.remedy));
+}
+
+static bool
+add_runs(HaPageReading *reading, json_t *runs)
+{
+	HaActivityQuery query = reading->period;
+	HaActivityTable *table;
+
+	query.kind = HA_ACTIVITY_RUNS;
+	if (!ha_page_reading_query(reading, &query))
+		return false;
+	table = reading->result.table;
+	ha_activity_table_sort(table, HA_RUN_AT_MS);
+	for (int i = 0; i < (int) ha_activity_table_count(table) && json_array_size(runs) < RUNS_SHOWN; i++)
+	{
+		HaActivityRow row = row_at(table, i);
+
+		if (ha_page_reading_covers(reading, &row))
+			json_array_append_new(runs, of_run(&row));
+	}
+	return true;
+}
+
 bool
 ha_page_add_statement(HaPageReading *reading, json_t *document)
 {
-	json_t *statement = json_pack("{so so s[]}", "id", ha_page_reading_id(reading, reading->statement), "text",
-								  lines_of(ha_activity_text(reading->texts, reading->statement)), "plans");
+	json_t *statement = json_pack("{so so s[] s[]}", "id", ha_page_reading_id(reading, reading->statement), "text",
+								  lines_of(ha_activity_text(reading->texts, reading->statement)), "plans", "runs");
 
 	if (json_object_set_new(document, "statement", statement) != 0)
 		return ha_fault(&reading->fault, NULL, "out of memory");
 	return json_object_set_new(statement, "trend", ha_page_trend(reading)) == 0 &&
-		add_plans(reading, json_object_get(statement, "plans")) && ha_page_add_errors(reading, document) &&
+		add_plans(reading, json_object_get(statement, "plans")) &&
+		add_runs(reading, json_object_get(statement, "runs")) && ha_page_add_errors(reading, document) &&
 		ha_page_add_tables_of(reading, ha_activity_text(reading->texts, reading->statement), statement);
 }

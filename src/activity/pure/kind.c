@@ -16,14 +16,17 @@ const HaActivityLayout ha_activity_layout[HA_ACTIVITY_KINDS] = {
 	[HA_ACTIVITY_TEXTS] = {"texts", ">>", HA_DAY_MS, 1, 0, false},
 	[HA_ACTIVITY_ERRORS] = {"errors", "+<>>+", HA_HOUR_MS, HA_ERROR_OTHER_ID + 1, HA_ERROR_DATABASE_OID, false, true,
 							HA_ERROR_COUNT},
-	[HA_ACTIVITY_DDL] = {"ddl", "+<>", HA_DAY_MS, HA_ERROR_DATABASE_OID + 1, HA_ERROR_DATABASE_OID, false, true,
+	[HA_ACTIVITY_DDL] = {"ddl", "+<>", HA_DAY_MS, HA_DDL_TABLE_OIDS + 1, HA_ERROR_DATABASE_OID, false, true,
 						 HA_ERROR_COUNT},
-	[HA_ACTIVITY_PLANS] = {"plans", ">>>>>>", HA_DAY_MS, HA_PLAN_HOLDER + 1, HA_PLAN_DATABASE_OID, false, true,
+	[HA_ACTIVITY_PLANS] = {"plans", ">>>>>>", HA_DAY_MS, HA_PLAN_TABLE_OIDS + 1, HA_PLAN_DATABASE_OID, false, true,
 						   HA_PLAN_AT_MS},
 	[HA_ACTIVITY_CONNECTIONS] = {"connections", "+>++", HA_HOUR_MS, HA_CONNECTION_DATABASE_OID + 1,
 								 HA_CONNECTION_DATABASE_OID, false},
 	[HA_ACTIVITY_TABLES] = {"tables", "<=>=", HA_HOUR_MS, HA_TABLE_DATABASE_OID + 1, HA_TABLE_DATABASE_OID, false},
 	[HA_ACTIVITY_LISTS] = {"lists", "", HA_HOUR_MS, HA_ACTIVITY_LABELS_MAX, 0, false},
+	[HA_ACTIVITY_RUNS] = {"runs", ">>>>>>>>>>>>>>", HA_DAY_MS, HA_RUN_HOLDER + 1, HA_RUN_DATABASE_OID, false, true,
+						  HA_RUN_AT_MS},
+	[HA_ACTIVITY_MACHINE] = {"machine", "++++++++++", HA_HOUR_MS, HA_MACHINE_OVERFLOWED + 1, 0, false},
 };
 
 HaActivityKind

@@ -30,6 +30,8 @@ typedef enum HaActivityKind
 	HA_ACTIVITY_CONNECTIONS,
 	HA_ACTIVITY_TABLES,
 	HA_ACTIVITY_LISTS, /* Its rows are described in activity/list.h. */
+	HA_ACTIVITY_RUNS,
+	HA_ACTIVITY_MACHINE,
 	HA_ACTIVITY_KINDS
 } HaActivityKind;
 
@@ -159,6 +161,18 @@ enum
 	HA_ERROR_IN_RECOVERY /* the part of the count that a standby raised */
 };
 
+/* From 1.4 on, DDL has these two labels. */
+enum
+{
+	HA_DDL_SCOPE = HA_ERROR_DATABASE_OID + 1, /* This is one of the four below. */
+	HA_DDL_TABLE_OIDS						  /* The OIDs are in decimal, and separated by blanks. */
+};
+
+#define HA_DDL_OF_DEFINITIONS "d"
+#define HA_DDL_OF_NEW_INDEX "i"
+#define HA_DDL_OF_STATISTICS "a"
+#define HA_DDL_OF_SETTINGS "s"
+
 /* The generic plan of a statement, stored when its shape changes and once a day. The id is the query id. */
 enum
 {
@@ -169,18 +183,87 @@ enum
 	HA_PLAN_STEPS,	/* a line for each different scan, join and sort; the scans come first */
 	HA_PLAN_ADVICE, /* a line for each missing index */
 	HA_PLAN_NOTE,	/* what was assumed, or why there is no plan */
-	HA_PLAN_TABLE,	/* This table of a statement that has slowed has many dead rows or stale statistics. */
-	HA_PLAN_HOLDER	/* This application has the oldest snapshot, if there are dead rows. */
+
+	/* Release 1.3 has two more labels and four more values here, about a neglected table. */
+	HA_PLAN_TABLE_OIDS = HA_PLAN_NOTE + 3
 };
 
 enum
 {
 	HA_PLAN_AT_MS,
-	HA_PLAN_ANALYZED_MS, /* the last ANALYZE of any of its tables; 0 = unknown */
-	HA_PLAN_TABLE_ROWS,
-	HA_PLAN_DEAD_ROWS,	  /* 0 = they are not many. */
-	HA_PLAN_CHANGED_ROWS, /* since the last ANALYZE */
-	HA_PLAN_HOLDER_PID
+	HA_PLAN_ANALYZED_MS /* the last ANALYZE of any of its tables; 0 = unknown */
+};
+
+/* A watched execution of a statement, and what was found in it (run.h). The id is the query id. */
+enum
+{
+	HA_RUN_DATABASE_OID = HA_LABEL_USER + 1,
+	HA_RUN_STORED, /* This is the time in decimal, so that each run is a row of its own. */
+	HA_RUN_TEXT,
+	HA_RUN_STEP, /* This and the next four labels describe the finding. */
+	HA_RUN_TABLE,
+	HA_RUN_TABLE_OIDS,
+	HA_RUN_COLUMNS,
+	HA_RUN_TRIGGER,
+	HA_RUN_COMPUTED, /* These columns of the filter are within expressions. */
+	HA_RUN_REMEDY,
+	HA_RUN_HOLDER /* This is the application, the prepared transaction or the slot that keeps dead rows. */
+};
+
+enum
+{
+	HA_RUN_AT_MS,
+	HA_RUN_TOTAL_US,
+	HA_RUN_CANCELED,
+	HA_RUN_FINDING, /* HaFindingKind */
+	HA_RUN_CONTEXT, /* HaRunContext */
+	HA_RUN_PERCENT,
+	HA_RUN_ROWS,
+	HA_RUN_OTHER_ROWS,
+	HA_RUN_BLOCKS,
+	HA_RUN_SPILLED_BYTES,
+	HA_RUN_DEAD_ROWS,
+	HA_RUN_CHANGED_ROWS,
+	HA_RUN_HOLDER_KIND, /* HaHolderKind */
+	HA_RUN_HOLDER_PID
+};
+
+typedef enum HaRunContext
+{
+	HA_WITHIN_NOTHING,
+	HA_WITHIN_FOREIGN_KEY,
+	HA_WITHIN_TRIGGER,
+	HA_WITHIN_FUNCTION
+} HaRunContext;
+
+typedef enum HaHolderKind
+{
+	HA_HOLDER_NONE,
+	HA_HOLDER_SESSION,
+	HA_HOLDER_PREPARED,
+	HA_HOLDER_SLOT,
+	HA_HOLDER_STANDBY
+} HaHolderKind;
+
+/* What a member's machine has done. The id is 0. The times of processors are those of all of them together. */
+enum
+{
+	HA_MACHINE_PROCESS = HA_LABEL_MEMBER + 1, /* This is the busiest process that is not the server's. */
+	HA_MACHINE_OVERFLOWED					  /* This application has too many subtransactions. */
+};
+
+enum
+{
+	HA_MACHINE_MS, /* time that the counts cover */
+	HA_MACHINE_CPU_MS,
+	HA_MACHINE_IDLE_MS,
+	HA_MACHINE_OTHERS_MS,		/* used by processes that are not the server's */
+	HA_MACHINE_STOLEN_MS,		/* withheld by the hypervisor */
+	HA_MACHINE_CPU_PRESSURE_MS, /* For so long, some task has waited for a processor. */
+	HA_MACHINE_MEMORY_PRESSURE_MS,
+	HA_MACHINE_IO_PRESSURE_MS,
+	HA_MACHINE_PROCESS_MS,
+	HA_MACHINE_OVERFLOW_SECONDS
 };
 
 /* Client connections. The id is 0. Those of rare applications are added up without a user and an application. */

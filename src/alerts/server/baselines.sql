@@ -21,15 +21,15 @@ COMMENT ON FUNCTION haops_internal.baseline_end IS 'the time at which the baseli
 
 CREATE FUNCTION haops_internal.regressions(every interval, baseline_to timestamptz, OUT database text,
 	OUT queryid bigint, OUT members text, OUT since timestamptz, OUT added_s float8, OUT mean_ms float8,
-	OUT blocks float8, OUT usual_ms float8, OUT usual_blocks float8)
+	OUT blocks float8, OUT usual_ms float8, OUT usual_blocks float8, OUT may_begin boolean)
 RETURNS SETOF record
 LANGUAGE plpgsql STABLE STRICT PARALLEL RESTRICTED ROWS 5
 SET search_path = pg_catalog, pg_temp
 AS $$
 BEGIN
 	RETURN QUERY SELECT s.database, s.queryid, s.members, s.since, s.added_s, s.mean_ms, s.blocks, s.usual_ms,
-		s.usual_blocks
-	FROM haops_internal.slowdowns(now() - 2 * every, 'infinity', baseline_to) s WHERE s.is_regression;
+		s.usual_blocks, s.may_begin
+	FROM haops_internal.all_slowdowns(now() - 2 * every, 'infinity', baseline_to) s WHERE s.is_regression;
 END
 $$;
 COMMENT ON FUNCTION haops_internal.regressions IS
@@ -40,6 +40,16 @@ LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$ SELECT trim_scale(round(number::numeric, greatest(1 - floor(log(greatest(number, 1e-6)))::integer, 0))) $$;
 COMMENT ON FUNCTION haops_internal.two_digits IS 'rounds a fraction to two significant digits';
+
+-- What another alert explains begins no alert of its own. But an alert that has begun ends only with its own condition.
+CREATE FUNCTION haops_internal.has_alert(rule text, labels jsonb) RETURNS boolean
+LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT EXISTS (SELECT FROM haops_internal.alert a WHERE a.rule = $1 AND ended_at IS NULL AND fired_at IS NOT NULL
+		AND a.labels @> $2)
+$$;
+COMMENT ON FUNCTION haops_internal.has_alert IS 'whether an alert of this rule with these labels is firing';
 
 -- A statement whose calls time out is reported, with its cause, by error_burst.
 CREATE FUNCTION haops_internal.is_told_as_error(database text, id bigint) RETURNS boolean
@@ -63,14 +73,16 @@ CREATE VIEW haops_internal.regression_alert AS
 		coalesce('queryid=' || nullif(c.ddl_id, 0), 'none') AS ddl,
 		coalesce('queryid=' || nullif(c.ddl_id, 0), '无') AS ddl_zh,
 		coalesce(haops_internal.remedy_in(r.database, c.remedy),
-			format('SELECT since, ddl, advice, plan FROM haops.plan_history() WHERE queryid = %s;', r.queryid))
+			format('SELECT at, ms, plan FROM haops.run_history() WHERE queryid = %s;', r.queryid))
 			AS remedy,
-		coalesce(c.cause, 'Its plan is not recorded.') AS cause, coalesce(c.cause_zh, '未记录其执行计划。') AS cause_zh
+		coalesce(c.cause, 'The cause is unknown.') AS cause, coalesce(c.cause_zh, '原因不明。') AS cause_zh
 	FROM CAST(current_setting('pg_haops.statements_interval', true) AS interval) AS every,
 		haops_internal.baseline_end('statement_regression', 3 * every) AS baseline_to,
 		haops_internal.regressions(every, baseline_to) r
 	LEFT JOIN haops_internal.statement_cause(baseline_to, 'infinity', r.database, r.queryid, true) c ON true
-	WHERE NOT haops_internal.is_told_as_error(r.database, r.queryid);
+	WHERE r.may_begin AND NOT haops_internal.is_told_as_error(r.database, r.queryid)
+		OR haops_internal.has_alert('statement_regression',
+			jsonb_build_object('database', r.database, 'queryid', r.queryid::text));
 COMMENT ON VIEW haops_internal.regression_alert IS 'source of the rule statement_regression';
 
 -- While commits are held up, all databases are slow, and another alert says why. A statement that has regressed
@@ -82,13 +94,15 @@ CREATE VIEW haops_internal.slowdown_alert AS
 		coalesce(s.application, '-') AS application, s.what, s.what_zh, s.cause,
 		s.cause_zh, coalesce(haops_internal.remedy_in(s.database, s.remedy),
 			'SELECT load, wait_event, application, query FROM haops.session_history(now() - interval ''5 min'') '
-			'LIMIT 10;') AS remedy
+			'LIMIT 10;') AS remedy, s.subject
 	FROM greatest(current_setting('pg_haops.statements_interval', true)::interval, '1 s') AS every,
-		haops_internal.slowdowns(now() - 2 * every, 'infinity',
+		haops_internal.all_slowdowns(now() - 2 * every, 'infinity',
 			haops_internal.baseline_end('database_slow', 3 * every)) s
-	WHERE NOT s.is_regression AND NOT haops_internal.is_told_as_error(s.database, s.queryid)
-		AND NOT EXISTS (SELECT FROM haops_internal.alert WHERE rule = 'statement_regression' AND ended_at IS NULL
-			AND (labels ->> 'database', labels ->> 'queryid') = (s.database, s.queryid::text));
+	WHERE CASE WHEN haops_internal.has_alert('database_slow',
+			jsonb_build_object('database', s.database, 'subject', s.subject)) THEN true
+		ELSE s.may_begin AND NOT s.is_regression AND NOT haops_internal.is_told_as_error(s.database, s.queryid)
+			AND NOT EXISTS (SELECT FROM haops_internal.alert WHERE rule = 'statement_regression' AND ended_at IS NULL
+				AND (labels ->> 'database', labels ->> 'queryid') = (s.database, s.queryid::text)) END;
 COMMENT ON VIEW haops_internal.slowdown_alert IS 'source of the rule database_slow';
 
 -- An alert begins only while the statement is being called. A nightly job ran at this time yesterday, and not since.
@@ -108,9 +122,9 @@ CREATE VIEW haops_internal.slow_statement_alert AS
 	nightly AS MATERIALIZED (TABLE yesterday EXCEPT SELECT id FROM haops_internal.history_of('statements',
 		now() - interval '18 h', now() - interval '6 h', ~1, 0, (SELECT array_agg(id) FROM yesterday)))
 	SELECT s.database, s.username, s.queryid, s.calls, round(s.mean_s::numeric, 2) AS value,
-		coalesce(c.cause, 'Its plan is not recorded.') AS cause, coalesce(c.cause_zh, '未记录其执行计划。') AS cause_zh,
+		coalesce(c.cause, 'The cause is unknown.') AS cause, coalesce(c.cause_zh, '原因不明。') AS cause_zh,
 		coalesce(haops_internal.remedy_in(s.database, c.remedy),
-			format('SELECT since, advice, plan, query FROM haops.plan_history() WHERE queryid = %s;', s.queryid))
+			format('SELECT at, ms, plan, query FROM haops.run_history() WHERE queryid = %s;', s.queryid))
 				AS remedy
 	FROM (SELECT * FROM slowest WHERE is_new IS NOT true OR queryid IN (TABLE called EXCEPT TABLE nightly) OFFSET 0) s
 	LEFT JOIN haops_internal.statement_cause(CASE WHEN is_slow THEN now() - interval '20 min' END, 'infinity',
@@ -223,7 +237,7 @@ END
 $$;
 COMMENT ON FUNCTION haops_internal.error_bursts IS 'the errors that have become much more frequent, with an example';
 
--- Calls that time out have the causes of slow ones. For other errors, only DDL on a table of theirs is shown.
+-- Calls that time out have the causes of slow ones. For other errors, only DDL on a table of their plan is shown.
 CREATE VIEW haops_internal.error_alert AS
 	SELECT database, sqlstate, since, round(per_minute::numeric) AS value,
 		haops_internal.two_digits(usual_per_minute) AS usual, coalesce(message, 'the message is not recorded')
@@ -239,14 +253,14 @@ CREATE VIEW haops_internal.error_alert AS
 			'SELECT errors, sqlstate, message, application, query FROM haops.error_history() LIMIT 10;') AS remedy
 	FROM haops_internal.baseline_end('error_burst', '2 min') AS baseline_to, haops_internal.error_bursts(baseline_to) b
 	LEFT JOIN haops_internal.statement_cause(CASE sqlstate WHEN '57014' THEN baseline_to - interval '1 min' END,
-		'infinity', database, b.id, true) c ON c.old_steps IS NOT NULL OR c.remedy IS NOT NULL
+		'infinity', database, b.id, true) c ON true
 	LEFT JOIN haops_internal.likeliest_ddl(since - interval '1 min', since + interval '1 s', database, (
-		SELECT string_agg(' on ' || name[1], '') FROM haops_internal.history_texts(since, now(), ARRAY[b.id]) t,
-			regexp_matches(t.query, '(?:from|into|join|update) +(?:[^ .(]+[.])?"?([^ "(),]+)', 'gi') AS name)) d
-		ON d.names_table;
+		SELECT string_agg(p.tables, ' ') FROM haops_internal.plans(since, now(), ARRAY[b.id]) p
+		WHERE p.database = b.database)) d ON d.is_of_table;
 COMMENT ON VIEW haops_internal.error_alert IS 'source of the rule error_burst';
 
 GRANT EXECUTE ON FUNCTION haops_internal.baseline_end, haops_internal.regressions, haops_internal.two_digits,
-	haops_internal.is_told_as_error, haops_internal.error_subject, haops_internal.error_bursts TO pg_monitor;
+	haops_internal.has_alert, haops_internal.is_told_as_error, haops_internal.error_subject,
+	haops_internal.error_bursts TO pg_monitor;
 GRANT SELECT ON haops_internal.regression_alert, haops_internal.slowdown_alert, haops_internal.slow_statement_alert,
 	haops_internal.error_alert TO pg_monitor;

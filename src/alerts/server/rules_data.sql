@@ -51,7 +51,7 @@ SELECT haops_internal.add_default_rule('slow_statement', threshold => 1, end_thr
 	summary_zh => '数据库 {database} 中的语句平均耗时 {value}：queryid={queryid}',
 	description_zh => '用户 {username} 在十分钟内执行了 {calls} 次。{cause_zh}');
 SELECT haops_internal.add_default_rule('statement_regression', threshold => 2, end_threshold => 1, unit => 'seconds',
-	pending_for => '2 min', keep_firing_for => '5 min', every => '30 s', identified_by => '{database, queryid}',
+	pending_for => '1 min', keep_firing_for => '15 s', every => '15 s', identified_by => '{database, queryid}',
 	remedy => '{remedy}', query =>
 	$$SELECT * FROM haops_internal.regression_alert$$,
 	summary => 'a statement in database {database} is {slowdown} times slower: queryid={queryid}',
@@ -61,7 +61,7 @@ SELECT haops_internal.add_default_rule('statement_regression', threshold => 2, e
 	description_zh => '{cause_zh}每次调用原先耗时 {usual_ms} ms、读取 {usual_blocks} 个数据块，现在在 {members} 上耗时 '
 	'{mean_ms} ms、读取 {blocks} 个数据块，每分钟多耗时 {value}。');
 SELECT haops_internal.add_default_rule('database_slow', threshold => 4, end_threshold => 2, unit => 'seconds',
-	pending_for => '2 min', keep_firing_for => '5 min', every => '30 s', identified_by => '{database}',
+	pending_for => '1 min', keep_firing_for => '15 s', every => '15 s', identified_by => '{database, subject}',
 	inhibited_by => '{lock_wait}', equal_labels => '{database}', remedy => '{remedy}', query =>
 	$$SELECT * FROM haops_internal.slowdown_alert$$,
 	summary => 'database {database} is slow, because {what}',
@@ -69,7 +69,7 @@ SELECT haops_internal.add_default_rule('database_slow', threshold => 4, end_thre
 	'{application}.',
 	summary_zh => '数据库 {database} 变慢，{what_zh}',
 	description_zh => '{cause_zh}{members} 上的会话因此每分钟多耗时 {value}，主要来自应用 {application}。');
-SELECT haops_internal.add_default_rule('error_burst', threshold => 5, end_threshold => 2, keep_firing_for => '2 min',
+SELECT haops_internal.add_default_rule('error_burst', threshold => 5, end_threshold => 2, keep_firing_for => '30 s',
 	every => '30 s', identified_by => '{database, sqlstate, subject}', remedy => '{remedy}', query =>
 	$$SELECT * FROM haops_internal.error_alert$$,
 	summary => 'clients of database {database} get error {sqlstate}: {message}',

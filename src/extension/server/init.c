@@ -28,6 +28,8 @@
 #include "inspect/server/history/shmem.h"
 #include "inspect/server/monitor/guc_samples.h"
 #include "inspect/server/shmem.h"
+#include "inspect/server/watch/board.h"
+#include "inspect/server/watch/watch.h"
 #include "notify/server/shmem.h"
 #include "rejoin/server/shmem.h"
 #include "replication/server/cascade.h"
@@ -86,23 +88,12 @@ PG_MODULE_MAGIC;
 extern PGDLLEXPORT void _PG_init(void);
 
 static const HaShmemPart *const shmem_parts[] = {
-	&ha_runtime_shmem_part,
-	&ha_fence_shmem_part,
-	&ha_replication_shmem_part,
-	&ha_settings_shmem_part,
-	&ha_jobs_shmem_part,
-	&ha_web_shmem_part,
-	&ha_rejoin_shmem_part,
-	&ha_cluster_shmem_part,
-	&ha_notify_shmem_part,
-	&ha_inspect_shmem_part,
-	&ha_recorder_shmem_part,
-	&ha_inbox_shmem_part,
-	&ha_alerts_shmem_part,
-	&ha_pooler_shmem_part,
-	&ha_crashed_tasks_shmem_part,
-	&ha_name_record_shmem_part,
-	NULL,
+	&ha_runtime_shmem_part,		  &ha_fence_shmem_part,		  &ha_replication_shmem_part,
+	&ha_settings_shmem_part,	  &ha_jobs_shmem_part,		  &ha_web_shmem_part,
+	&ha_rejoin_shmem_part,		  &ha_cluster_shmem_part,	  &ha_notify_shmem_part,
+	&ha_inspect_shmem_part,		  &ha_recorder_shmem_part,	  &ha_inbox_shmem_part,
+	&ha_watch_board_shmem_part,	  &ha_alerts_shmem_part,	  &ha_pooler_shmem_part,
+	&ha_crashed_tasks_shmem_part, &ha_name_record_shmem_part, NULL,
 };
 
 static const HaWalSubject *const wal_subjects[] = {
@@ -173,6 +164,7 @@ _PG_init(void)
 	ha_shmem_install(shmem_parts, before_recovery);
 	ha_no_jit_install();
 	ha_ddl_hook_install();
+	ha_watch_install();
 	ha_transactions_install();
 	ha_hanging_statements_install();
 	ha_drop_record_install();

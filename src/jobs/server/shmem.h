@@ -15,6 +15,7 @@ typedef enum HaJobClient
 {
 	HA_JOB_NAMES,
 	HA_JOB_RULES,
+	HA_JOB_RUNS,
 	HA_JOB_PLANS,
 	HA_JOB_METRICS,
 	HA_JOB_SIZES,

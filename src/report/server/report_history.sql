@@ -251,7 +251,7 @@ AS $$
 		haops_internal.report_statement(d.query), advice,
 		CASE WHEN plan IS NULL THEN haops_internal.msg_cluster(note) END, plan_before, plan
 	FROM change LEFT JOIN haops_internal.history_texts($1, $2, ARRAY(SELECT queryid FROM change)) t ON t.id = queryid
-	LEFT JOIN haops_internal.likeliest_ddl(before_at, since, database, concat_ws(' ', steps, steps_before)) d ON true
+	LEFT JOIN haops_internal.likeliest_ddl(before_at, since, database, tables) d ON true
 	ORDER BY since DESC, queryid
 $$;
 COMMENT ON FUNCTION haops_internal.report_plan_changes IS 'the generic plans that changed during a period';

@@ -56,6 +56,7 @@
 #define expression_tree_walker(node, walker, context) expression_tree_walker(node, (void *) (walker), context)
 #define raw_expression_tree_walker(node, walker, context) raw_expression_tree_walker(node, (void *) (walker), context)
 #define expression_tree_mutator(node, mutator, context) expression_tree_mutator(node, (void *) (mutator), context)
+#define planstate_tree_walker(node, walker, context) planstate_tree_walker(node, (void *) (walker), context)
 #define query_tree_walker(query, walker, context, flags) query_tree_walker(query, (void *) (walker), context, flags)
 #define query_tree_mutator(query, mutator, context, flags) query_tree_mutator(query, (void *) (mutator), context, flags)
 #endif
@@ -334,6 +335,33 @@ ha_archive_by_shell(const char *file, const char *path)
 #define ha_table_hook_type get_relation_info_hook_type
 #define HA_TABLE_HOOK_ARGS PlannerInfo *root, Oid relation, bool inhparent, RelOptInfo *rel
 #define ha_table_hook_pass(hook) (hook)(root, relation, inhparent, rel)
+#endif
+
+/* The arguments of the executor's hook for running. */
+#if PG_VERSION_NUM >= 180000
+#define HA_EXECUTOR_RUN_ARGS QueryDesc *query, ScanDirection direction, uint64 count
+#define ha_executor_run_pass(function) (function)(query, direction, count)
+#else
+#define HA_EXECUTOR_RUN_ARGS QueryDesc *query, ScanDirection direction, uint64 count, bool once
+#define ha_executor_run_pass(function) (function)(query, direction, count, once)
+#endif
+
+/* What the executor measures of a node or a trigger: its timer and buffers, and the time of its finished loops. */
+#if PG_VERSION_NUM >= 190000
+#define HaNodeMeasures NodeInstrumentation
+#define ha_measures_usage(measures) (&(measures)->instr)
+#define ha_measures_ns(measures) ((int64) INSTR_TIME_GET_NANOSEC((measures)->instr.total))
+#define ha_measures_trigger_ns(measures) ha_measures_ns(measures)
+#define ha_measures_firings(measures) ((double) (measures)->firings)
+#define ha_measures_set_now(time) INSTR_TIME_SET_CURRENT_FAST(time)
+#else
+#define HaNodeMeasures Instrumentation
+#define ha_measures_usage(measures) (measures)
+#define ha_measures_ns(measures) ((int64) ((measures)->total * 1e9))
+#define ha_measures_trigger_ns(measures) \
+	((int64) (((measures)->total + INSTR_TIME_GET_DOUBLE((measures)->counter)) * 1e9))
+#define ha_measures_firings(measures) ((measures)->ntuples + (measures)->tuplecount)
+#define ha_measures_set_now(time) INSTR_TIME_SET_CURRENT(time)
 #endif
 
 /* The last argument of post_parse_analyze_hook, and what a tuple descriptor needs after its last entry. */

@@ -21,6 +21,10 @@ DROP VIEW IF EXISTS haops_internal.legacy_rule_name;
 DROP FUNCTION IF EXISTS haops_internal.without_strings,
 	haops_internal.report_statements(timestamptz, timestamptz, boolean, text);
 
+-- These have other arguments or columns.
+DROP VIEW IF EXISTS haops_internal.error_alert, haops_internal.regression_alert;
+DROP FUNCTION IF EXISTS haops_internal.likeliest_ddl, haops_internal.plans, haops_internal.regressions;
+
 -- haops.sequences calls two more functions, and whom the DBA has let read it must not lose that.
 INSERT INTO haops_update.privilege (kind, schema, name, identity, grantor, privilege_type, grantee, granted)
 SELECT p.kind, p.schema, added.name, '', p.grantor, p.privilege_type, p.grantee, true

@@ -1,5 +1,5 @@
 /*
- * statement.js: the view of one statement: its text, trend, advice, plans and errors.
+ * statement.js: the view of one statement: its text, trend, advice, watched calls, plans and errors.
  */
 /* global h, W, feeds, parameter, setRange, isoTime, rangeControls, tableLink, chart, errorChart, errorRows */
 /* global dotted, periodError, shownRange, clean, code, local, moment, number, short, span */
@@ -19,6 +19,19 @@
  * @property {?string} note
  * @property {Plan} [before] The plan that it replaced.
  * @property {?{at: number, text: string[]}} [ddl]
+ */
+
+/**
+ * @typedef {object} Run An element of `statement.runs`: one call that was watched because the statement was slow.
+ * @property {string} db
+ * @property {?string} user
+ * @property {string} member
+ * @property {number} at
+ * @property {number} ms
+ * @property {boolean} canceled
+ * @property {string[]} text
+ * @property {string} finding
+ * @property {?string} remedy
  */
 
 /** @param {string[]} lines */
@@ -145,11 +158,29 @@ function advice(plans) {
 	return part('advice', W.advice, distinct.map(suggestion));
 }
 
+/**
+ * @param {Run} run
+ * @param {number} place Only the newest one is open at first.
+ */
+function watchedCall(run, place) {
+	const facts = dotted(run.db, run.user, run.member, run.canceled && W.runCanceled);
+	return h(
+		'details',
+		{ key: dotted(run.member, run.at), class: 'change', open: place === 0 },
+		h('summary', null, h('b', null, dotted(moment(run.at), span(run.ms))), ' ', h('small', { class: 'more' }, facts)),
+		h('p', null, clean(local(run, 'finding'))),
+		run.remedy && copyable([`${run.remedy};`]),
+		listing(run.text),
+	);
+}
+
 /** @param {Activity} answer */
 function statementDetails(answer) {
 	const plans = [...answer.statement.plans].sort((a, b) => b.since - a.since);
 	const errors = errorRows(answer);
+	const { runs } = answer.statement;
 	return [
+		runs.length > 0 && part('runs', W.runs, runs.map(watchedCall), h('p', { class: 'soft' }, W.aboutRuns)),
 		advice(plans),
 		part('plans', W.plans, plans.map(planChange), h('p', { class: 'soft' }, plans.length ? W.generic : W.noPlan)),
 		part('errors', W.ranking.errors, errors.length ? h('ul', null, errors) : h('p', { class: 'soft' }, W.noErrors)),

@@ -225,6 +225,11 @@ const WORDS = {
 		noDdl: 'None was recorded.',
 		analyzed: t => `A table of the plan was analyzed at ${t}.`,
 		notPlanned: 'There is no plan: ',
+		runs: 'Watched calls',
+		runCanceled: 'canceled or failed',
+		aboutRuns:
+			'These are real calls, measured while the statement was slow. ' +
+			'The time and the blocks of a step do not include the steps below it.',
 		generic:
 			'These are generic plans, made without the values of the parameters. ' +
 			'A call with particular values may have used another plan.',
@@ -595,6 +600,9 @@ const WORDS = {
 		noDdl: '未记录到。',
 		analyzed: t => `计划中的表于 ${t} 更新过统计信息。`,
 		notPlanned: '无法生成计划：',
+		runs: '实测调用',
+		runCanceled: '已取消或失败',
+		aboutRuns: '以上是语句变慢期间实测到的真实调用。每个步骤的耗时和数据块数不含其下级步骤。',
 		generic: '以上均为通用计划，生成时不带参数值。带具体参数值的调用可能使用了其他计划。',
 		noPlan: '未记录执行计划。只有读取数据块且耗时最多的 100 条查询会记录计划，并且需要 pg_stat_statements。',
 		upkeep: '膨胀与索引',

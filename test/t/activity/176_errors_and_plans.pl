@@ -136,16 +136,6 @@ subtest plans => sub {
 		'the cheap calls of the old plan do not weaken the advice for the new one');
 	$app->do('DROP TABLE payment');
 
-	# The dead rows triple the blocks, and a call takes six times as long.
-	my $creeping = 'SELECT pg_sleep(max(pause)) FROM queue';
-	$app->do('CREATE TABLE queue AS SELECT 0.05 AS pause FROM generate_series(1, 5000)');
-	planned($creeping, 'true', 'true');
-	$app->do('INSERT INTO queue SELECT 0.3 FROM generate_series(1, 10001); SELECT pg_stat_force_next_flush()');
-	$app->do('DELETE FROM queue WHERE ctid > (SELECT min(ctid) FROM queue WHERE pause = 0.3)');
-	ok(planned($creeping, 'true', "EXISTS (SELECT FROM haops_internal.history('plans', '-infinity', 'infinity')
-		WHERE query ~ 'FROM queue' AND value[4] = 10000)"),
-		'a statement that has grown only a little has its dead rows recorded');
-
 	like(planned("SELECT count(*) FROM rental GROUP BY note || 'hunter2' LIMIT 1", 'plan', 'true'),
 		qr/Group Key: \(note \|\| (\?|\$\d)/, 'a plan has no constants');
 	ok(!history_has('hunter2'), 'nor have the files');

@@ -75,7 +75,8 @@ $story->sql("SELECT import('load', 'past', \$\$SELECT now() - interval '2 h', no
 my @loads = (load('queue', 2, 'INSERT INTO slot VALUES (1)'), load('checkout', 2, 'INSERT INTO pay VALUES (1)'),
 	load('worker', 6, map { 'INSERT INTO claim VALUES (' . ($_ % 3 ? $_ + 1 : 1) . ')' } 1 .. 1800),
 	load('shop', 10, map { list_of($_) } 1 .. 12), load('poll', 10, 'SELECT count(*) FROM job'),
-	load('sales', 10, 'SELECT max(note) FROM skewed WHERE customer = 7'),
+	load('sales', 10,
+		'SELECT count(*) FROM skewed s JOIN skewed o ON o.customer = length(s.note) WHERE s.customer = 7'),
 	load('strict', 5, 'SET statement_timeout = 500; SELECT max(note) FROM late WHERE customer = 7 AND note ~ note'));
 my $stranger = load('stranger', 1, '\\! psql -X -U locked -d postgres -c "" -h ' . $server->dir
 	  . ' -p ' . $server->node('n1')->{port} . "\n");
@@ -90,7 +91,8 @@ subtest 'causes of slower statements' => sub {
 	like(card(qr/FROM rental/), qr/DDL at that time: DROP INDEX rental_customer.*Run: CREATE INDEX .* public.rental/s,
 		'whose dropped index is found');
 
-	$story->sql("INSERT INTO skewed SELECT 7, 'x' FROM generate_series(1, 30000); SELECT pg_stat_force_next_flush()");
+	$story->sql("INSERT INTO skewed SELECT 7, repeat('x', g % 200) FROM generate_series(1, 5000) g;
+		SELECT pg_stat_force_next_flush()");
 	like(card(qr/FROM skewed/), qr/statistics of table public.skewed are stale.*Run: ANALYZE public.skewed;/s,
 		'stale statistics');
 	unlike(card(qr/FROM skewed/), qr/DROP INDEX/, 'without the DDL of another table');

@@ -101,13 +101,27 @@ write_minute(HaActivityKind kind, int ago, const Load *loads, size_t count)
 	ha_activity_table_free(table);
 }
 
+/* This function returns how many slowdowns would begin an alert now. They come first. */
+static int
+count_beginnings(void)
+{
+	HaFault fault;
+	int count = 0;
+
+	assert_true(
+		ha_slowdowns_now(&(HaActivityQuery){directory.text, .from_ms = NOW_MS - 2 * HA_MINUTE_MS, .to_ms = NOW_MS},
+						 NOW_MS - 4 * HA_MINUTE_MS, &found, &fault));
+	for (int i = 0; i < found.count; i++)
+		count += found.slowdown[i].may_begin;
+	return count;
+}
+
 /* This function returns how many slowdowns the rules would find now, with these loads beside the usual ones. */
 static int
 slowdowns_with(const Load *loads, size_t count)
 {
 	static const HaActivityKind kinds[] = {HA_ACTIVITY_LOAD, HA_ACTIVITY_SESSIONS, HA_ACTIVITY_STATEMENTS,
 										   HA_ACTIVITY_CONNECTIONS};
-	HaFault fault;
 
 	assert_false(tear_down(NULL));
 	directory = ha_path("%s/slowdown.XXXXXX", P_tmpdir);
@@ -117,10 +131,7 @@ slowdowns_with(const Load *loads, size_t count)
 		for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
 			write_minute(kinds[i], ago, loads, count);
 	}
-	assert_true(
-		ha_slowdowns_now(&(HaActivityQuery){directory.text, .from_ms = NOW_MS - 2 * HA_MINUTE_MS, .to_ms = NOW_MS},
-						 NOW_MS - 4 * HA_MINUTE_MS, &found, &fault));
-	return found.count;
+	return count_beginnings();
 }
 
 #define WITH(...) slowdowns_with((Load[]){__VA_ARGS__}, sizeof((Load[]){__VA_ARGS__}) / sizeof(Load))
@@ -161,7 +172,6 @@ slowdowns_after(HaActivityKind kind, int ago, HaActivityRow row)
 {
 	HaActivityBlock block = {.from_ms = NOW_MS - ago * HA_MINUTE_MS - 1, .to_ms = NOW_MS - ago * HA_MINUTE_MS};
 	HaActivityTable *table = ha_activity_table_new(kind);
-	HaFault fault;
 	void *data;
 
 	assert_true(ha_activity_table_add(table, &row));
@@ -169,36 +179,41 @@ slowdowns_after(HaActivityKind kind, int ago, HaActivityRow row)
 	assert_true(ha_activity_append(directory.text, "n1", &block));
 	free(data);
 	ha_activity_table_free(table);
-	assert_true(
-		ha_slowdowns_now(&(HaActivityQuery){directory.text, .from_ms = NOW_MS - 2 * HA_MINUTE_MS, .to_ms = NOW_MS},
-						 NOW_MS - 4 * HA_MINUTE_MS, &found, &fault));
-	return found.count;
+	return count_beginnings();
 }
 
 static HaActivityRow
-plan_of(int ago)
+run_of(int ago, HaFindingKind finding)
 {
 	return (HaActivityRow){3,
-						   {"n1", "shop", "app", [HA_PLAN_SHAPE] = "1", [HA_PLAN_STEPS] = "Seq Scan on job"},
-						   {NOW_MS - ago * HA_MINUTE_MS}};
+						   {"n1", "shop", "app", [HA_RUN_STEP] = "Seq Scan on orders", [HA_RUN_TABLE_OIDS] = "1640"},
+						   {NOW_MS - ago * HA_MINUTE_MS, 2000000, [HA_RUN_FINDING] = finding}};
+}
+
+static int
+slowdowns_after_ddl(int ago, int64_t id, const char *tables)
+{
+	int64_t at_ms = NOW_MS - ago * HA_MINUTE_MS - 1;
+
+	return slowdowns_after(HA_ACTIVITY_DDL, ago,
+						   (HaActivityRow){id,
+										   {"n1", "shop", [HA_DDL_SCOPE] = HA_DDL_OF_DEFINITIONS,
+											[HA_DDL_TABLE_OIDS] = tables},
+										   {1, at_ms, at_ms}});
 }
 
 static void
-evidence_replaces_a_guess(void **state)
+a_cause_needs_evidence(void **)
 {
-	const int64_t set_ms = NOW_MS - 7 * HA_MINUTE_MS / 2;
-	HaActivityRow held = plan_of(1);
+	HaActivityRow held = run_of(1, HA_FOUND_DEAD_ROWS);
 
-	(void) state;
-	WITH({3, 0, 3, 6, 2000, .blocks = 90000});
-	assert_found(slowdowns_after(HA_ACTIVITY_PLANS, 100, plan_of(100)), HA_SLOWDOWN_REGRESSION, 3, "Its values may");
-	slowdowns_after(HA_ACTIVITY_TEXTS, 3, (HaActivityRow){77, .label = {"ALTER SYSTEM SET work_mem = ?"}});
-	assert_found(slowdowns_after(HA_ACTIVITY_DDL, 3, (HaActivityRow){77, {"n1", "postgres"}, {1, set_ms, set_ms}}),
-				 HA_SLOWDOWN_REGRESSION, 3, "DDL at that time: queryid=77");
-	assert_null(strstr(found.slowdown[0].cause.words[0], "Its values may"));
-	assert_found(slowdowns_after(HA_ACTIVITY_TABLES, 2,
-								 (HaActivityRow){0, {"n1", "shop", "public", "job"}, {1, 50 << 20, 2, 190 << 20}}),
-				 HA_SLOWDOWN_REGRESSION, 3, "Table job has grown from 50 MB to 190 MB");
+	assert_found(WITH({3, 0, 3, 6, 2000, .blocks = 90000}), HA_SLOWDOWN_REGRESSION, 3, "The cause is unknown");
+	assert_found(slowdowns_after(HA_ACTIVITY_RUNS, 2, run_of(2, HA_FOUND_FILTER)), HA_SLOWDOWN_REGRESSION, 3,
+				 "in Seq Scan on orders");
+	slowdowns_after_ddl(3, 75, "16401 640");
+	slowdowns_after_ddl(1, 76, "1640");
+	assert_null(strstr(found.slowdown[0].cause.words[0], "DDL"));
+	assert_found(slowdowns_after_ddl(3, 77, "9 1640"), HA_SLOWDOWN_REGRESSION, 3, "DDL at that time: queryid=77");
 
 	WITH({3, 0, 2, .wait_type = "Lock", "transactionid", 300});
 	assert_found(slowdowns_after(HA_ACTIVITY_CONNECTIONS, 1,
@@ -206,9 +221,29 @@ evidence_replaces_a_guess(void **state)
 				 HA_SLOWDOWN_WAITS, 2, "checkout is idle inside transactions for 40 s");
 
 	assert_int_equal(WITH({3, 0, 3, 60, 40, .blocks = 120}), 0);
-	held.label[HA_PLAN_TABLE] = "public.job";
-	held.value[HA_PLAN_DEAD_ROWS] = held.value[HA_PLAN_HOLDER_PID] = 5000;
-	assert_found(slowdowns_after(HA_ACTIVITY_PLANS, 1, held), HA_SLOWDOWN_REGRESSION, 3, "session 5000");
+	held.value[HA_RUN_HOLDER_KIND] = HA_HOLDER_SESSION;
+	held.value[HA_RUN_HOLDER_PID] = 5000;
+	assert_found(slowdowns_after(HA_ACTIVITY_RUNS, 1, held), HA_SLOWDOWN_REGRESSION, 3, "session 5000");
+}
+
+static void
+the_machine_is_blamed_only_if_it_is_busy(void **)
+{
+	HaActivityRow machine = {0, {"n1", "gzip"}, {60000, 120000, 60000, 50000, [HA_MACHINE_PROCESS_MS] = 45000}};
+
+	WITH({3, 0, 2, .wait_type = "CPU", "CPU", 200});
+	assert_found(slowdowns_after(HA_ACTIVITY_MACHINE, 1, machine), HA_SLOWDOWN_WAITS, 2, "The cause is unknown");
+	WITH({3, 0, 2, .wait_type = "CPU", "CPU", 200});
+	machine.value[HA_MACHINE_IDLE_MS] = 0;
+	assert_found(slowdowns_after(HA_ACTIVITY_MACHINE, 1, machine), HA_SLOWDOWN_WAITS, 2, "The busiest is gzip");
+}
+
+static void
+waits_go_on_beside_a_slower_statement(void **)
+{
+	WITH({3, 0, 2, .wait_type = "Lock", "transactionid", 100}, {3, 0, 3, 60, 2000, .blocks = 90000});
+	assert_int_equal(found.slowdown[0].kind, HA_SLOWDOWN_REGRESSION);
+	assert_string_equal(found.slowdown[found.count - 1].subject, "locks");
 }
 
 static void
@@ -287,7 +322,9 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_kind_is_named),
-		cmocka_unit_test(evidence_replaces_a_guess),
+		cmocka_unit_test(a_cause_needs_evidence),
+		cmocka_unit_test(the_machine_is_blamed_only_if_it_is_busy),
+		cmocka_unit_test(waits_go_on_beside_a_slower_statement),
 		cmocka_unit_test(healthy_loads_are_no_slowdown),
 		cmocka_unit_test(a_job_is_named_if_others_wait),
 		cmocka_unit_test(a_past_slowdown_is_found_in_a_long_period),

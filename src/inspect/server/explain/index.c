@@ -29,6 +29,7 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#define SPARED_FACTOR 10 /* An index for a measured scan must leave at most this part of its rows. */
 #define NOTICEABLE_COST 250 /* as of reading the smallest table that counts as big */
 
 /* ---- Whether it is there ---- */
@@ -78,8 +79,8 @@ may_fit(const HaWanted *wanted, Relation index)
 }
 
 /* Also one that was begun. */
-static bool
-is_there(const HaWanted *wanted)
+bool
+ha_explain_index_exists(const HaWanted *wanted)
 {
 	Relation table = table_open(wanted->relation, AccessShareLock);
 	List *indexes = RelationGetIndexList(table);
@@ -230,7 +231,7 @@ finding_of(HaWanted wanted, double found, double cost_now)
 	Oid relation = wanted.relation;
 	HaFinding *finding;
 
-	if (cost_by_index(&wanted, found) > cost_now / 2 || is_there(&wanted))
+	if (cost_by_index(&wanted, found) > cost_now / 2 || ha_explain_index_exists(&wanted))
 		return NULL;
 
 	finding = palloc0(sizeof(HaFinding));
@@ -256,6 +257,28 @@ ha_explain_index(Scan *scan, Oid relation, double rows, bool limited, bool joine
 	if (wanted.equal_count + wanted.sorted_count == 0 || ha_explain_index_by_values(scan, relation) != NULL)
 		return NULL;
 	return finding_of(wanted, rows_found(&wanted, rows), cost_by_scan(&wanted));
+}
+
+/* An index that is created on the table itself would block its writes. */
+static const char *
+statements_for_partitions(const HaWanted *wanted, const char *table)
+{
+	return psprintf("SELECT concat('CREATE INDEX CONCURRENTLY ON ', relid, %s) AS run_each FROM pg_partition_tree(%s) "
+					"WHERE isleaf",
+					quote_literal_cstr(psprintf(" (%s)", columns_of(wanted))), quote_literal_cstr(table));
+}
+
+const char *
+ha_explain_index_for_measured(const HaWanted *wanted, double read, double kept)
+{
+	HaFinding finding = {.object = ha_explain_whole_name(wanted->relation)};
+
+	if (SPARED_FACTOR * rows_found(wanted, kept) > read || ha_explain_index_exists(wanted))
+		return NULL;
+	if (wanted->partition && !is_unsafe(finding.object) && !is_unsafe(columns_of(wanted)))
+		return statements_for_partitions(wanted, finding.object);
+	advise(&finding, wanted);
+	return finding.statement;
 }
 
 /* The scan reads an index in its order. It stops at the limit, or reads all when fewer rows pass its filter. */

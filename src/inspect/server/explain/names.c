@@ -3,7 +3,7 @@
  */
 #include "runtime/server/compat.h"
 
-#include "catalog/partition.h"
+#include "inspect/server/history/identity.h"
 #include "inspect/server/explain/parts.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -20,8 +20,5 @@ ha_explain_name(Oid relation)
 char *
 ha_explain_whole_name(Oid relation)
 {
-	List *above = get_rel_relispartition(relation) ? get_partition_ancestors(relation) : NIL;
-
-	/* A partition that is being detached has no ancestors (15 to 19; 161_advice_corners.pl). */
-	return ha_explain_name(above != NIL ? llast_oid(above) : relation);
+	return ha_explain_name(ha_identity_root(relation));
 }

@@ -13,7 +13,6 @@
 #include "runtime/server/compat.h"
 
 #include "datatype/timestamp.h"
-#include "inspect/server/explain/neglected.h"
 #include "lib/stringinfo.h"
 #include "nodes/parsenodes.h"
 #include "nodes/plannodes.h"
@@ -111,7 +110,7 @@ typedef struct HaPlanShape
 	uint64 hash;			 /* never 0 */
 	char *steps;			 /* in HaPlans.result: a line for each different scan, then for each join and sort */
 	TimestampTz analyzed_at; /* the last ANALYZE of any scanned table; 0 = unknown */
-	HaNeglectedTable neglected;
+	char *tables;			 /* in HaPlans.result: the label of history/identity.h */
 } HaPlanShape;
 
 extern HaPlanShape ha_explain_shape(const HaPlans *plans);
@@ -173,6 +172,14 @@ extern List *ha_explain_findings(const HaStatement *statement, char **reason);
  * there is none, or when it is there already and was not wanted. Somewhere above the scan may be a limit, and a join.
  */
 extern HaFinding *ha_explain_index(Scan *scan, Oid relation, double rows, bool limited, bool joined);
+
+typedef struct HaWanted HaWanted; /* wanted.h */
+
+/* Tells whether an index has the wanted columns. */
+extern bool ha_explain_index_exists(const HaWanted *wanted);
+
+/* The statement for an index that would spare a scan, which has really read and kept so many rows; else NULL. */
+extern const char *ha_explain_index_for_measured(const HaWanted *wanted, double read, double kept);
 
 /* A finding when the node would spill, else NULL. `limit` is right above the sort, or NULL. */
 extern HaFinding *ha_explain_sort(Plan *sort, const Limit *limit);

@@ -7,8 +7,8 @@
 
 #include "inspect/server/explain/parts.h"
 
-#include "catalog/partition.h"
 #include "common/hashfn.h"
+#include "inspect/server/history/identity.h"
 #include "parser/parsetree.h"
 #include "utils/builtins.h"
 #include "utils/fmgrprotos.h"
@@ -21,14 +21,12 @@ typedef struct Walk
 	List *scans; /* of String */
 	List *others;
 	TimestampTz analyzed_at;
-	HaNeglectedTable neglected;
 } Walk;
 
 static const char *
 name_of(Oid relation)
 {
-	List *above = get_rel_relispartition(relation) ? get_partition_ancestors(relation) : NIL;
-	const char *name = get_rel_name(above != NIL ? llast_oid(above) : relation);
+	const char *name = get_rel_name(ha_identity_root(relation));
 
 	return name != NULL ? quote_identifier(name) : "?";
 }
@@ -59,7 +57,6 @@ scan_step(Walk *walk, const char *kind, const Plan *plan, Oid index)
 									 psprintf("%s on %s", kind, name_of(table));
 
 	note_analyze(walk, table);
-	ha_neglected_note(table, &walk->neglected);
 	walk->scans = list_append_unique(walk->scans, makeString(step));
 	return step;
 }
@@ -140,6 +137,7 @@ ha_explain_shape(const HaPlans *plans)
 {
 	Walk walk = {0};
 	List *outlines = NIL;
+	List *relations = NIL;
 	const char *all;
 
 	for (int i = 0; i < list_length(plans->plans); i++)
@@ -148,6 +146,7 @@ ha_explain_shape(const HaPlans *plans)
 		List *trees = lcons(planned->planTree, list_copy(planned->subplans));
 
 		walk.rtable = planned->rtable;
+		relations = list_concat(relations, planned->relationOids);
 		for (int k = 0; k < list_length(trees); k++)
 		{
 			if (list_nth(trees, k) != NULL)
@@ -155,9 +154,7 @@ ha_explain_shape(const HaPlans *plans)
 		}
 	}
 	all = join(outlines, ";");
-	if (walk.neglected.name != NULL)
-		walk.neglected.name = MemoryContextStrdup(plans->result, walk.neglected.name);
 	return (HaPlanShape){hash_bytes_extended((const unsigned char *) all, (int) strlen(all), 0) | 1,
 						 MemoryContextStrdup(plans->result, join(list_concat(walk.scans, walk.others), "\n")),
-						 walk.analyzed_at, walk.neglected};
+						 walk.analyzed_at, MemoryContextStrdup(plans->result, ha_identity_of_tables(relations))};
 }

@@ -31,6 +31,8 @@ typedef struct HaInboxEntry
 	char user_name[NAMEDATALEN];
 	char application[NAMEDATALEN];
 	char message[256];
+	char scope[2]; /* These two are the labels of DDL. */
+	char tables[96];
 
 	/* Reports are equal if everything above this line is. */
 	int64 at_ms;

@@ -13,6 +13,7 @@
 #include "inspect/server/history/inbox.h"
 #include "inspect/server/history/sessions.h"
 #include "inspect/server/history/writer.h"
+#include "inspect/server/watch/choice.h"
 #include "runtime/server/encoding.h"
 #include "runtime/server/monitor_transaction.h"
 #include "utils/acl.h"
@@ -84,6 +85,11 @@ describe(const HaInboxEntry *report)
 	label[HA_ERROR_SQLSTATE] = keep(unpack_sql_state(report->sqlerrcode));
 	label[HA_ERROR_MESSAGE] = keep(ha_encoding_to_utf8(report->message, database));
 	label[HA_ERROR_OTHER_ID] = report->other_id != 0 ? keep(psprintf(INT64_FORMAT, report->other_id)) : NULL;
+	if (report->kind == HA_ACTIVITY_DDL)
+	{
+		label[HA_DDL_SCOPE] = keep(report->scope);
+		label[HA_DDL_TABLE_OIDS] = keep(report->tables);
+	}
 	entry.row.value[HA_ERROR_FIRST_MS] = report->at_ms;
 	entry.row.value[HA_ERROR_NO_QUERY_ID] = !report->has_query_id;
 	return entry;
@@ -98,6 +104,8 @@ collect(HaInboxEntry *report, int64 count, int64 now_ms)
 	resolve_names(report);
 	if (ha_session_is_ours(report->application, report->user))
 		return;
+	if (report->sqlerrcode == ERRCODE_QUERY_CANCELED && report->has_query_id)
+		ha_watch_note_canceled(report->id, report->database, count);
 	report->id = ha_variants_id(report->id);
 	if (report->sqlerrcode == ERRCODE_QUERY_CANCELED)
 		ha_plans_note_unfinished(&(HaPlanKey){report->id, report->user, report->database}, PG_INT32_MAX);

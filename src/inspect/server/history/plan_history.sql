@@ -12,10 +12,12 @@ $$;
 COMMENT ON FUNCTION haops_internal.steps_beyond IS 'the steps of a plan that another one lacks; all if it lacks none';
 
 -- An unchanged plan is stored again each day, and by each member. Such rows are joined here, and the last one is shown.
+-- The first plan after a failure to plan is no change.
 CREATE FUNCTION haops_internal.plans("from" timestamptz, "to" timestamptz, ids bigint[],
 	OUT database text, OUT "user" text, OUT queryid bigint, OUT member text, OUT since timestamptz,
 	OUT until timestamptz, OUT is_change boolean, OUT plan text, OUT steps text, OUT steps_before text,
-	OUT advice text, OUT note text, OUT analyzed_at timestamptz, OUT before_at timestamptz)
+	OUT advice text, OUT note text, OUT analyzed_at timestamptz, OUT before_at timestamptz,
+	OUT tables text)
 RETURNS SETOF record
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED ROWS 100
 SET search_path = pg_catalog, pg_temp
@@ -35,10 +37,10 @@ AS $$
 		ORDER BY database, "user", id, number, at DESC),
 	listed AS (
 		SELECT *, lead(since) OVER w AS until, lag(label[8]) OVER w AS steps_before,
-			lag(last_at) OVER w AS before_at
+			lag(last_at) OVER w AS before_at, lag(label[7]) OVER w IS NOT NULL AS is_change
 		FROM shape WINDOW w AS (PARTITION BY database, "user", id ORDER BY number))
-	SELECT database, "user", id, label[1], since, until, number > 1, label[7], label[8], steps_before, label[9],
-		label[10], to_timestamp(nullif(analyzed_ms, 0) / 1000.0), before_at
+	SELECT database, "user", id, label[1], since, until, is_change, label[7], label[8], steps_before, label[9],
+		label[10], to_timestamp(nullif(analyzed_ms, 0) / 1000.0), before_at, coalesce(label[13], '')
 	FROM listed WHERE since < $2 AND coalesce(until, last_at + interval '2 days') > $1
 $$;
 COMMENT ON FUNCTION haops_internal.plans IS 'source of haops.plan_history(), for these statements; {}: for all';
@@ -55,8 +57,7 @@ AS $$
 	SELECT database, "user", queryid, member, since, until, is_change,
 		haops_internal.steps_beyond(steps_before, steps),
 		CASE WHEN is_change THEN haops_internal.steps_beyond(steps, steps_before) END,
-		(SELECT d.query
-			FROM haops_internal.likeliest_ddl(before_at, since, database, concat_ws(' ', steps, steps_before)) d),
+		(SELECT d.query FROM haops_internal.likeliest_ddl(before_at, since, database, tables) d WHERE is_change),
 		advice, plan, note, t.query
 	FROM plan LEFT JOIN haops_internal.history_texts((SELECT min(since) FROM plan), $2,
 		ARRAY(SELECT queryid FROM plan)) t ON t.id = queryid

@@ -39,7 +39,6 @@ ha_plan_request_write(StringInfo message, const HaPlanRequest *request)
 	pq_sendint32(message, request->user);
 	pq_sendint64(message, request->known_shape);
 	pq_sendfloat8(message, request->blocks);
-	pq_sendbyte(message, request->has_slowed);
 	write_string(message, request->text);
 }
 
@@ -52,7 +51,6 @@ read_request(StringInfo message)
 	request.user = pq_getmsgint(message, sizeof(Oid));
 	request.known_shape = (uint64) pq_getmsgint64(message);
 	request.blocks = pq_getmsgfloat8(message);
-	request.has_slowed = pq_getmsgbyte(message) != 0;
 	request.text = pq_getmsgrawstring(message);
 	return request;
 }
@@ -81,12 +79,7 @@ write_reply(StringInfo message, const HaPlanReply *reply)
 	write_lines(message, reply->steps, OTHER_BYTES);
 	write_lines(message, reply->advice, OTHER_BYTES);
 	write_lines(message, reply->note, OTHER_BYTES);
-	write_lines(message, reply->table.name, OTHER_BYTES);
-	pq_sendint64(message, reply->table.rows);
-	pq_sendint64(message, reply->table.dead_rows);
-	pq_sendint64(message, reply->table.changed_rows);
-	write_lines(message, reply->holder, OTHER_BYTES);
-	pq_sendint32(message, reply->holder_pid);
+	write_lines(message, reply->tables, OTHER_BYTES);
 }
 
 HaPlanReply
@@ -103,12 +96,7 @@ ha_plan_reply_read(StringInfo message)
 	reply.steps = pq_getmsgrawstring(message);
 	reply.advice = pq_getmsgrawstring(message);
 	reply.note = pq_getmsgrawstring(message);
-	reply.table.name = pq_getmsgrawstring(message);
-	reply.table.rows = pq_getmsgint64(message);
-	reply.table.dead_rows = pq_getmsgint64(message);
-	reply.table.changed_rows = pq_getmsgint64(message);
-	reply.holder = pq_getmsgrawstring(message);
-	reply.holder_pid = (int) pq_getmsgint(message, sizeof(int32));
+	reply.tables = pq_getmsgrawstring(message);
 	return reply;
 }
 
@@ -128,9 +116,7 @@ describe(HaPlans *plans, void *arg)
 
 	description->shape = ha_explain_shape(plans);
 	resetStringInfo(&description->text);
-	if (!description->request->has_slowed)
-		description->shape.neglected = (HaNeglectedTable){0};
-	if (description->shape.hash != description->request->known_shape || description->shape.neglected.name != NULL)
+	if (description->shape.hash != description->request->known_shape)
 		ha_explain_print(plans, &description->text);
 }
 
@@ -169,7 +155,6 @@ plan(const HaPlanRequest *request, HaPlanReply *reply)
 {
 	HaStatement statement = ha_explain_statement_of(request->user, request->text);
 	Description description = {.request = request};
-	const PgBackendStatus *holder;
 	char *reason;
 	char *note;
 
@@ -195,10 +180,7 @@ plan(const HaPlanRequest *request, HaPlanReply *reply)
 	reply->steps = description.shape.steps;
 	reply->analyzed_ms = description.shape.analyzed_at != 0 ? ha_unix_ms(description.shape.analyzed_at) : 0;
 	reply->note = note;
-	reply->table = description.shape.neglected;
-	holder = reply->table.dead_rows > 0 ? ha_neglected_holder() : NULL;
-	reply->holder = holder != NULL ? holder->st_appname : NULL;
-	reply->holder_pid = holder != NULL ? holder->st_procpid : 0;
+	reply->tables = description.shape.tables;
 	statement.plan_changed = request->known_shape != 0 && request->known_shape != reply->shape;
 	reply->advice = missing_indexes(&statement);
 }

@@ -10,7 +10,6 @@
 
 #include "runtime/server/compat.h"
 
-#include "inspect/server/explain/neglected.h"
 #include "lib/stringinfo.h"
 
 typedef struct HaPlanRequest
@@ -19,7 +18,6 @@ typedef struct HaPlanRequest
 	Oid user;
 	uint64 known_shape; /* A plan of this shape is not described; 0 = every plan is. */
 	double blocks;		/* that a call reads */
-	bool has_slowed;	/* A plan of the known shape is described, too, if one of its tables may be the cause. */
 	const char *text;	/* in the encoding of the database */
 } HaPlanRequest;
 
@@ -43,9 +41,7 @@ typedef struct HaPlanReply
 	const char *steps;
 	const char *advice;
 	const char *note;
-	HaNeglectedTable table;
-	const char *holder;
-	int holder_pid;
+	const char *tables;
 } HaPlanReply;
 
 /* A message holds any number of these. The texts that are read point into it. */

@@ -6,7 +6,6 @@
 #include "inspect/server/history/plans.h"
 
 #include "activity/pure/redact.h"
-#include "activity/slowdown.h"
 #include "common/clock.h"
 #include "inspect/server/history/plan_job.h"
 #include "inspect/server/history/writer.h"
@@ -24,7 +23,6 @@
 #define REGULAR_SAMPLES 30
 #define CHANGE_FACTOR 4
 #define SLOWDOWN_FACTOR 8
-#define GROWTH_PLANS 3	  /* Dead rows pile up slowly, so one plan may come too early to show them. */
 #define HISTORY_SHARE 128 /* A day's unchanged plans take this part of the history, and changed ones as much again. */
 
 typedef struct Calls
@@ -46,7 +44,6 @@ typedef struct Statement
 	uint64 chosen_sample;
 	uint64 planned_sample; /* 0 = never */
 	int false_alarms;	   /* Each early plan with an unchanged shape doubles the wait for the next early one. */
-	int growth_plans;	   /* This counts the plans made for growth, which keep planned_blocks and planned_ns. */
 	bool due;
 	bool early;
 	uint64 shape;
@@ -121,14 +118,6 @@ follow(const HaPlanKey *key)
 	return statement;
 }
 
-/* From this point on, statement_regression looks for dead rows in the statement's plan. */
-static bool
-has_grown(const Statement *statement)
-{
-	return statement->planned_blocks > 0 &&
-		ha_slowdown_has_grown(statement->mean_ns, statement->planned_ns, statement->blocks, statement->planned_blocks);
-}
-
 static void
 schedule(Statement *statement)
 {
@@ -138,8 +127,7 @@ schedule(Statement *statement)
 		statement->mean_ns > SLOWDOWN_FACTOR * statement->planned_ns;
 
 	statement->early |= statement->planned_sample != 0 && changed && age >= UINT64CONST(1) << statement->false_alarms;
-	statement->due |= statement->early || statement->planned_sample == 0 || age >= REGULAR_SAMPLES ||
-		has_grown(statement);
+	statement->due |= statement->early || statement->planned_sample == 0 || age >= REGULAR_SAMPLES;
 	any_due |= statement->due;
 }
 
@@ -228,12 +216,7 @@ store_plan(Statement *statement, const HaPlanReply *plan, int64 now_ms)
 	row.label[HA_PLAN_STEPS] = plan->steps;
 	row.label[HA_PLAN_ADVICE] = plan->advice;
 	row.label[HA_PLAN_NOTE] = plan->note;
-	row.label[HA_PLAN_TABLE] = plan->table.name;
-	row.label[HA_PLAN_HOLDER] = plan->holder;
-	row.value[HA_PLAN_TABLE_ROWS] = plan->table.rows;
-	row.value[HA_PLAN_DEAD_ROWS] = plan->table.dead_rows;
-	row.value[HA_PLAN_CHANGED_ROWS] = plan->table.changed_rows;
-	row.value[HA_PLAN_HOLDER_PID] = plan->holder_pid;
+	row.label[HA_PLAN_TABLE_OIDS] = plan->tables;
 	row.value[HA_PLAN_AT_MS] = now_ms;
 	row.value[HA_PLAN_ANALYZED_MS] = plan->analyzed_ms;
 	ha_recorder_row(HA_ACTIVITY_PLANS, &row);
@@ -336,18 +319,11 @@ post(HaJobTarget *target, const List *ready, int64 now_ms)
 			continue;
 		ha_plan_request_write(request,
 							  &(HaPlanRequest){statement->key.id, statement->key.user, is_stored ? statement->shape : 0,
-											   statement->blocks, statement->early || has_grown(statement),
-											   statement->text});
+											   statement->blocks, statement->text});
 		statement->due = false;
 		statement->planned_sample = sample_number;
-		statement->growth_plans = !statement->early && has_grown(statement) ?
-			(statement->growth_plans + 1) % GROWTH_PLANS :
-			0;
-		if (statement->growth_plans == 0)
-		{
-			statement->planned_blocks = statement->blocks;
-			statement->planned_ns = statement->mean_ns;
-		}
+		statement->planned_blocks = statement->blocks;
+		statement->planned_ns = statement->mean_ns;
 		count++;
 	}
 	ha_job_queue_post(&queue, target, request);

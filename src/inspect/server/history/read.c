@@ -98,7 +98,7 @@ query_of(FunctionCallInfo fcinfo, bool this_database)
 							 .step_ms = PG_GETARG_INT64(4)};
 	bool restricted = !sees_all() && query.kind != HA_ACTIVITY_LOAD && query.kind != HA_ACTIVITY_DATABASES;
 
-	if (query.kind >= HA_ACTIVITY_LISTS || query.kind == HA_ACTIVITY_TEXTS)
+	if (query.kind == HA_ACTIVITY_KINDS || query.kind == HA_ACTIVITY_LISTS || query.kind == HA_ACTIVITY_TEXTS)
 		ereport(ERROR, errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("unrecognized kind of history"));
 	if (PG_GETARG_TIMESTAMPTZ(1) >= PG_GETARG_TIMESTAMPTZ(2))
 		ereport(ERROR, errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("the period must end after it begins"),
@@ -119,8 +119,11 @@ query_of(FunctionCallInfo fcinfo, bool this_database)
 		query.ignore_labels |= 1 << HA_LOCK_CLIENT | 1 << HA_LOCK_STATE | 1 << HA_LOCK_QUERY |
 			1 << HA_LOCK_WAITER_QUERY;
 	if (restricted && query.kind == HA_ACTIVITY_PLANS)
-		query.ignore_labels |= 1 << HA_PLAN_TEXT | 1 << HA_PLAN_STEPS | 1 << HA_PLAN_ADVICE | 1 << HA_PLAN_NOTE |
-			1 << HA_PLAN_TABLE;
+		query.ignore_labels |= ~0U << HA_PLAN_TEXT;
+	if (restricted && query.kind == HA_ACTIVITY_RUNS)
+		query.ignore_labels |= ~0U << HA_RUN_TEXT;
+	if (query.kind == HA_ACTIVITY_MACHINE && (restricted || ha_report_scope() != NULL))
+		ereport(ERROR, errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("permission denied for this kind of history"));
 	return query;
 }
 

@@ -12,6 +12,7 @@
 #include "inspect/server/history/blockers.h"
 #include "inspect/server/history/connections.h"
 #include "inspect/server/history/counters.h"
+#include "inspect/server/history/machine.h"
 #include "inspect/server/history/plans.h"
 #include "inspect/server/history/inbox_rows.h"
 #include "inspect/server/history/shmem.h"
@@ -20,6 +21,7 @@
 #include "inspect/server/history/writer.h"
 #include "inspect/server/monitor/guc_samples.h"
 #include "inspect/server/statements_library.h"
+#include "inspect/server/watch/choice.h"
 #include "runtime/server/guc_monitor.h"
 #include "runtime/server/intervals.h"
 #include "storage/ipc.h"
@@ -94,6 +96,25 @@ flush_connections(int64 now_ms)
 	ha_monitor_begin();
 	ha_connections_record();
 	ha_recorder_flush(HA_ACTIVITY_CONNECTIONS, from_ms, now_ms);
+	from_ms = now_ms;
+}
+
+/* The machine is compared with the statements, so it has their interval. */
+static void
+sample_machine(int64 now_ms)
+{
+	static int64 from_ms = 0;
+	int64 every_ms = HA_MINUTE_MS;
+
+	if (ha_guc_duty_s[HA_DUTY_STATEMENTS] > 0)
+		every_ms = ha_guc_duty_s[HA_DUTY_STATEMENTS] * INT64CONST(1000);
+	if (now_ms / every_ms == from_ms / every_ms)
+		return;
+	if (from_ms > now_ms || now_ms - from_ms > every_ms + HA_HOUR_MS)
+		from_ms = now_ms;
+	ha_monitor_begin();
+	ha_recorder_machine(now_ms - from_ms);
+	ha_recorder_flush(HA_ACTIVITY_MACHINE, from_ms, now_ms);
 	from_ms = now_ms;
 }
 
@@ -173,6 +194,8 @@ ha_recorder_turn(void)
 		sample_counters(HA_DUTY_HEALTH, HA_ACTIVITY_DATABASES, ha_recorder_databases, now_ms);
 		sample_counters(HA_DUTY_STATEMENTS, HA_ACTIVITY_STATEMENTS, ha_recorder_statements, now_ms);
 		flush_connections(now_ms);
+		sample_machine(now_ms);
+		ha_watch_poll(now_ms);
 		ha_plans_poll(now_ms);
 		ha_table_sizes_poll(now_ms);
 		ha_lost_statistics_poll();

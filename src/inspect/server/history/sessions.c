@@ -8,7 +8,9 @@
 #include "inspect/server/history/sessions.h"
 
 #include "common/hashfn.h"
+#include "inspect/server/history/machine.h"
 #include "inspect/server/history/writer.h"
+#include "inspect/server/watch/choice.h"
 #include "postmaster/bgworker.h"
 #include "replication/server/lagring.h"
 #include "runtime/server/monitor_transaction.h"
@@ -105,6 +107,8 @@ record_session(const PgBackendStatus *status, uint32 event, int64 now_ms, int se
 	}
 	if (costly && (event == 0 || event == WAIT_EVENT_DATA_FILE_READ))
 		ha_plans_note_unfinished(&(HaPlanKey){row.id, status->st_userid, database}, running_ms);
+	if (event == 0 || WAIT_CLASS(event) == PG_WAIT_IO)
+		ha_watch_note_running((int64) status->st_query_id, database, running_ms);
 	row.label[HA_LABEL_DATABASE] = ha_recorder_database(database);
 	row.label[HA_SESSION_DATABASE_OID] = psprintf("%u", database);
 	row.label[HA_LABEL_USER] = ha_recorder_user(status->st_userid, database);
@@ -122,6 +126,7 @@ sample(int64 now_ms, int seconds, HaActivityRow *load)
 {
 	uint32 *events = palloc(sizeof(uint32) * ProcGlobal->allProcCount);
 	HaBackends backends = {.count = pgstat_fetch_stat_numbackends()};
+	bool has_overflow = false;
 
 	/* At once, or short statements would be over, and seem to wait for their clients. */
 	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
@@ -142,6 +147,11 @@ sample(int64 now_ms, int seconds, HaActivityRow *load)
 		load->value[HA_LOAD_CONNECTIONS] += status->st_backendType == B_BACKEND;
 		load->value[HA_LOAD_CHECKPOINT_SYNC] += status->st_backendType == B_CHECKPOINTER &&
 			event == WAIT_EVENT_DATA_FILE_SYNC;
+		if (seconds > 0 && !has_overflow && ProcGlobal->allProcs[i].subxidStatus.overflowed)
+		{
+			has_overflow = true;
+			ha_recorder_overflow(ha_backend_application(status), seconds);
+		}
 		if (!is_active(status, event))
 			continue;
 		load->value[load_of(event)]++;

@@ -15,6 +15,7 @@
 #include "utils/timestamp.h"
 
 HA_SQL_FUNCTION(ha_api_slowdowns);
+HA_SQL_FUNCTION(ha_api_all_slowdowns);
 HA_SQL_FUNCTION(ha_api_statement_cause);
 HA_SQL_FUNCTION(ha_api_likeliest_ddl);
 
@@ -64,9 +65,8 @@ add_cause(HaRow *row, const HaCause *cause)
 	add_utf8(row, cause->remedy);
 }
 
-/* haops_internal.slowdowns("from", "to", well_at) */
-Datum
-ha_api_slowdowns(PG_FUNCTION_ARGS)
+static void
+put_slowdowns(FunctionCallInfo fcinfo, bool wants_all)
 {
 	HaSlowdowns *found = palloc0(sizeof(HaSlowdowns));
 	TimestampTz well_at = PG_GETARG_TIMESTAMPTZ(2);
@@ -82,6 +82,8 @@ ha_api_slowdowns(PG_FUNCTION_ARGS)
 		const double figure[] = {one->added_s, one->now.ms, one->now.blocks, one->usual.ms, one->usual.blocks};
 		HaRow row = {0};
 
+		if (!wants_all && !one->may_begin)
+			continue;
 		ha_row_add(&row, BoolGetDatum(one->kind == HA_SLOWDOWN_REGRESSION));
 		add_utf8(&row, one->database);
 		ha_row_add_int8(&row, one->id);
@@ -93,8 +95,28 @@ ha_api_slowdowns(PG_FUNCTION_ARGS)
 		add_utf8(&row, one->what[HA_LANGUAGE_EN]);
 		add_utf8(&row, one->what[HA_LANGUAGE_ZH]);
 		add_cause(&row, &one->cause);
+		if (wants_all)
+		{
+			add_utf8(&row, one->subject);
+			ha_row_add(&row, BoolGetDatum(one->may_begin));
+		}
 		ha_row_put(fcinfo, &row);
 	}
+}
+
+/* haops_internal.slowdowns("from", "to", well_at) */
+Datum
+ha_api_slowdowns(PG_FUNCTION_ARGS)
+{
+	put_slowdowns(fcinfo, false);
+	return (Datum) 0;
+}
+
+/* haops_internal.all_slowdowns("from", "to", well_at) */
+Datum
+ha_api_all_slowdowns(PG_FUNCTION_ARGS)
+{
+	put_slowdowns(fcinfo, true);
 	return (Datum) 0;
 }
 
@@ -119,7 +141,7 @@ ha_api_statement_cause(PG_FUNCTION_ARGS)
 	return (Datum) 0;
 }
 
-/* haops_internal.likeliest_ddl("from", "to", database, steps) */
+/* haops_internal.likeliest_ddl("from", "to", database, tables) */
 Datum
 ha_api_likeliest_ddl(PG_FUNCTION_ARGS)
 {
@@ -134,7 +156,7 @@ ha_api_likeliest_ddl(PG_FUNCTION_ARGS)
 		return (Datum) 0;
 	ha_row_add_int8(&row, ddl.id);
 	add_utf8(&row, ddl.text);
-	ha_row_add(&row, BoolGetDatum(ddl.names_table));
+	ha_row_add(&row, BoolGetDatum(ddl.is_of_table));
 	ha_row_put(fcinfo, &row);
 	return (Datum) 0;
 }

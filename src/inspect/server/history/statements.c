@@ -11,6 +11,7 @@
 #include "inspect/server/history/plans.h"
 #include "inspect/server/history/writer.h"
 #include "inspect/server/statements_library.h"
+#include "inspect/server/watch/choice.h"
 #include "utils/builtins.h"
 #include "utils/hsearch.h"
 #include "utils/timestamp.h"
@@ -146,6 +147,9 @@ sum_increases(void)
 			(void) hash_search(counters, &key, HASH_REMOVE, NULL);
 		else if (entry->increase[HA_STATEMENT_CALLS] > 0)
 		{
+			if (key.toplevel)
+				ha_watch_note_calls(key.id, key.database, entry->increase[HA_STATEMENT_CALLS],
+									entry->increase[HA_STATEMENT_TOTAL_NS]);
 			key.id = ha_variants_id(key.id);
 			sum = hash_search(sums, &key, HASH_ENTER, &found);
 			for (size_t i = 0; i < lengthof(sum->increase); i++)
@@ -215,6 +219,7 @@ ha_recorder_statements(int64 elapsed_ms)
 	if (sample.lacks_text && are_texts_affordable())
 		ha_statements_each(true, record_text, NULL);
 	record_increases();
+	ha_watch_choose(elapsed_ms);
 	if (ha_plans_choose() && are_texts_affordable())
 		ha_statements_each(true, give_text_to_plans, NULL);
 }

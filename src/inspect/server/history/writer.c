@@ -130,7 +130,7 @@ store(HaActivityKind kind, int64 from_ms, int64 to_ms)
 	HaActivityTable *table = pending[kind];
 	void *data;
 
-	urgent = urgent || (table != NULL && kind != HA_ACTIVITY_LOAD);
+	urgent = urgent || (table != NULL && kind != HA_ACTIVITY_LOAD && kind != HA_ACTIVITY_MACHINE);
 	if (table == NULL && ha_activity_layout[kind].continuous)
 		table = ha_activity_table_new(kind);
 	data = table != NULL && from_ms < to_ms ? ha_activity_block_encode(table, &block) : NULL;
