@@ -33,7 +33,7 @@ API_SQL = runtime/server/00_header runtime/server/10_schema cluster/server/clust
 	alerts/server/classify alerts/server/alerts alerts/server/silences alerts/server/flow alerts/server/channels \
 	alerts/server/sessions alerts/server/causes alerts/server/baselines \
 	alerts/server/rules alerts/server/rules_data alerts/server/rules_backup \
-	$(addprefix report/server/report_,statements history parts merge databases figures summary tables chart) \
+	$(addprefix report/server/report_,statements history parts merge databases figures summary facts tables chart) \
 	report/server/report report/server/brief \
 	upgrade/server/edited_rules upgrade/server/rule_merge extension/server/99_grants
 # An update script has these around the parts of the install script, and the steps of the releases after UPDATE_BEFORE.

@@ -28,26 +28,13 @@ typedef enum Rank
 } Rank;
 
 static bool
-has_oid(const char *oids, unsigned long wanted)
-{
-	char *rest;
-
-	for (unsigned long oid; (oid = strtoul(oids, &rest, 10)) != 0; oids = rest)
-	{
-		if (oid == wanted)
-			return true;
-	}
-	return false;
-}
-
-static bool
 share_a_table(const char *oids, const char *others)
 {
 	char *rest;
 
 	for (unsigned long oid; (oid = strtoul(oids, &rest, 10)) != 0; oids = rest)
 	{
-		if (has_oid(others, oid))
+		if (ha_activity_has_oid(others, oid))
 			return true;
 	}
 	return false;

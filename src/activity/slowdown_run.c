@@ -139,12 +139,11 @@ say_details(const HaActivityRow *run, HaCause *cause)
 		ha_say(cause, "It writes %1 MB of temporary files for them.", "为此写入了 %1 MB 临时文件。",
 			   HA_WITH(ha_word_number(spilled_mb).text));
 	else if (cause->finding == HA_FOUND_FILTER && cause->remedy[0] == '\0' && run->label[HA_RUN_COMPUTED][0] != '\0')
-		ha_say(
-			cause,
-			"The condition on %1 is not a plain comparison: it has a function, a cast or OR, for example. "
-			"Rewrite it, or create an index on exactly that expression.",
-			"%1 上的条件不是简单的比较（例如含有函数、类型转换或 OR）。请改写该条件，或为该表达式创建索引。",
-			HA_WITH(run->label[HA_RUN_COMPUTED]));
+		ha_say(cause,
+			   "The condition on %1 is not a plain comparison: it has a function, a cast or OR, for example. "
+			   "Rewrite it, or create an index on exactly that expression.",
+			   "%1 上的条件不是简单的比较（例如含有函数、类型转换或 OR）。请改写该条件，或为该表达式创建索引。",
+			   HA_WITH(run->label[HA_RUN_COMPUTED]));
 	else if (cause->finding == HA_FOUND_STALE_CHOICE ||
 			 (cause->finding == HA_FOUND_ESTIMATE && cause->remedy[0] != '\0'))
 	{

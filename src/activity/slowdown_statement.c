@@ -159,7 +159,7 @@ list_steps(char *list, size_t size, const char *steps, const char *others)
 		list_steps(list, size, steps, "");
 }
 
-/* A line of the advice is a statement, or else a comment. */
+/* A line of the advice is a statement, or else a comment. A card has no room for several statements. */
 static void
 suggest_index(const char *advice, HaCause *cause)
 {
@@ -168,7 +168,7 @@ suggest_index(const char *advice, HaCause *cause)
 	while (*advice != '\0' && strncmp(advice, "--", strlen("--")) == 0)
 		advice = next_line(advice);
 	length = strcspn(advice, ";\n");
-	if (length < sizeof(cause->remedy))
+	if (length < sizeof(cause->remedy) && *next_line(advice) == '\0')
 		snprintf(cause->remedy, sizeof(cause->remedy), "%.*s", (int) length, advice);
 }
 

@@ -52,7 +52,7 @@ add_parts(HaPageReading *reading, const HaPeriod *period, json_t *document)
 	if (reading->statement != 0)
 		return ha_page_add_chart(reading, document) && ha_page_add_statement(reading, document);
 	if (reading->trusted && period->view == HA_VIEW_STATEMENTS)
-		return ha_page_add_costliest(reading, period, document);
+		return ha_page_add_costliest(reading, period, 0, document);
 	if (reading->trusted && period->view == HA_VIEW_TABLES)
 		return (period->table[0] != '\0' ? ha_page_add_table : ha_page_add_tables)(reading, period, document);
 	return ha_page_add_chart(reading, document) && ha_page_add_blockers(reading, document) &&

@@ -83,7 +83,11 @@ state_of(const HaPage *page, const HaClusterVerdict *verdict, const HaMemberRow 
 	if (id == status->id && status->pg.state == HA_PG_NONE)
 		return "rejoining";
 	if (!ha_set_has(verdict->heard, id))
-		return row->state == HA_STATE_JOINING ? "joining" : "gone";
+		return row->state == HA_STATE_JOINING && !row->votes ? "joining" : "gone";
+
+	/* A leader that has just died was heard a moment ago, and has not joined the new term. */
+	if (row->state == HA_STATE_JOINING && row->votes && id != status->id && !ha_set_has(status->reaches, id))
+		return "gone";
 	if (id == verdict->leader)
 		return ha_config_is_single(&status->config) ? "alone" : "leader";
 	if (verdict->code == HA_VERDICT_FENCED && id == status->leader)

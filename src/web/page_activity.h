@@ -9,6 +9,9 @@
 #include "web/page_reading.h"
 #include "web/period.h"
 
+/* An unchanged plan is stored again each day. */
+#define HA_PAGE_PLAN_LASTS_MS (2 * HA_DAY_MS)
+
 /* ---- page_chart.c ---- */
 
 extern bool ha_page_add_chart(HaPageReading *reading, json_t *document);
@@ -29,8 +32,9 @@ extern bool ha_page_add_rankings(HaPageReading *reading, json_t *document);
 
 /* ---- page_costliest.c ---- */
 
-/* This function adds the table of statements. With a table in the request, it has only those that mention it. */
-extern bool ha_page_add_costliest(HaPageReading *reading, const HaPeriod *request, json_t *document);
+/* This function adds the table of statements. With a table in the request, it has those whose plans use `table_oid`. */
+extern bool
+ha_page_add_costliest(HaPageReading *reading, const HaPeriod *request, uint32_t table_oid, json_t *document);
 
 /* ---- page_lists.c ---- */
 
@@ -44,8 +48,8 @@ extern bool ha_page_add_member_lists(HaPageReading *reading, json_t *document);
 extern bool ha_page_add_tables(HaPageReading *reading, const HaPeriod *request, json_t *document);
 extern bool ha_page_add_table(HaPageReading *reading, const HaPeriod *request, json_t *document);
 
-/* This function adds the tables that the text of a statement mentions. */
-extern bool ha_page_add_tables_of(HaPageReading *reading, const char *statement, json_t *document);
+/* This function adds the tables of the `plans` that the document has. */
+extern bool ha_page_add_tables_of(HaPageReading *reading, json_t *document);
 
 /* ---- page_slowdowns.c ---- */
 

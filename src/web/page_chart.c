@@ -268,6 +268,17 @@ narrow_to_database(HaPageReading *reading, Chart *chart)
 
 /* ---- The chart ---- */
 
+/* No sample has the calls from a member's last sample of statements until its counters were reset, or it stopped. */
+static void
+add_statement_gap(json_t *list, const HaActivityRow *load)
+{
+	json_int_t from_ms = load->value[HA_LOAD_RESET_MS];
+	json_int_t to_ms = load->value[HA_LOAD_UNTIL_MS];
+
+	if (from_ms != 0 && from_ms < to_ms)
+		json_array_append_new(list, json_pack("[II]", from_ms, to_ms));
+}
+
 static void
 add_member(json_t *members, const char *name)
 {
@@ -288,20 +299,25 @@ ha_page_add_chart(HaPageReading *reading, json_t *document)
 	HaActivityQuery query = reading->period;
 	Chart chart = {0};
 	json_t *members;
+	json_t *statement_gaps;
 
 	query.kind = HA_ACTIVITY_LOAD;
 	query.member = NULL;
 	if (!read_chart(reading, query, &chart))
 		return false;
 	members = json_array();
+	statement_gaps = json_array();
 	for (uint32_t i = 0; i < ha_activity_table_count(reading->result.table); i++)
 	{
 		HaActivityRow row = ha_activity_table_row(reading->result.table, i);
 
 		add_member(members, row.label[HA_LABEL_MEMBER]);
-		if (member == NULL || strcmp(member, row.label[HA_LABEL_MEMBER]) == 0)
-			add_row(&chart, &row);
+		if (member != NULL && strcmp(member, row.label[HA_LABEL_MEMBER]) != 0)
+			continue;
+		add_row(&chart, &row);
+		add_statement_gap(statement_gaps, &row);
 	}
+	json_object_set_new(document, "statement_gaps", statement_gaps);
 	json_object_set_new(document, "members", members);
 	if ((reading->database != NULL && reading->statement == 0 && !narrow_to_database(reading, &chart)) ||
 		!read_errors(reading, &chart))

@@ -31,6 +31,20 @@ typedef struct Ranked
 	uint32_t row;
 } Ranked;
 
+typedef struct Key
+{
+	char text[24];
+} Key;
+
+static Key
+key_of(int64_t id)
+{
+	Key key;
+
+	snprintf(key.text, sizeof(key.text), "%lld", (long long) id);
+	return key;
+}
+
 static double
 figure_of(const int64_t *value, int figure)
 {
@@ -86,8 +100,33 @@ describe(const HaPageReading *reading, const HaActivityRow *row, double total_ms
 	return object;
 }
 
-bool
-ha_page_add_costliest(HaPageReading *reading, const HaPeriod *request, json_t *document)
+/* Returns an object whose keys are the ids of the statements that use the table, or NULL with a fault. */
+static json_t *
+read_users(HaPageReading *reading, uint32_t table_oid)
+{
+	HaActivityQuery query = reading->period;
+	json_t *users;
+
+	query.kind = HA_ACTIVITY_PLANS;
+	query.member = NULL;
+	query.from_ms -= HA_PAGE_PLAN_LASTS_MS;
+	query.ignore_labels = ~(HA_PAGE_LABEL(HA_LABEL_DATABASE) | HA_PAGE_LABEL(HA_PLAN_TABLE_OIDS));
+	if (!ha_page_reading_query(reading, &query))
+		return NULL;
+	users = json_pack("{}");
+	for (uint32_t i = 0; i < ha_activity_table_count(reading->result.table); i++)
+	{
+		HaActivityRow plan = ha_activity_table_row(reading->result.table, i);
+		const char *oids = plan.label[HA_PLAN_TABLE_OIDS];
+
+		if (ha_page_reading_covers(reading, &plan) && ha_activity_has_oid(oids, table_oid))
+			json_object_set_new(users, key_of(plan.id).text, json_true());
+	}
+	return users;
+}
+
+static bool
+add_ranked(HaPageReading *reading, const HaPeriod *request, const json_t *users, json_t *document)
 {
 	int order = FIGURES - 1;
 	uint32_t count = 0;
@@ -111,12 +150,13 @@ ha_page_add_costliest(HaPageReading *reading, const HaPeriod *request, json_t *d
 		if (!ha_page_reading_covers(reading, &row))
 			continue;
 		total_ms += row.label[HA_STATEMENT_TOPLEVEL][0] != 'f' ? figure_of(row.value, TOTAL_MS) : 0;
-		if (request->table[0] != '\0' ? ha_page_mentions(text, request->table) : is_found(&row, text, request->search))
+		if (users != NULL ? json_is_true(json_object_get(users, key_of(row.id).text)) :
+							is_found(&row, text, request->search))
 			ranked[count++] = (Ranked){figure_of(row.value, order), i};
 	}
 	qsort(ranked, count, sizeof(Ranked), greatest_first);
 	rows = json_array();
-	for (uint32_t i = 0; i < MIN(count, request->table[0] != '\0' ? HA_PAGE_ROWS : SHOWN); i++)
+	for (uint32_t i = 0; i < MIN(count, users != NULL ? HA_PAGE_ROWS : SHOWN); i++)
 	{
 		HaActivityRow row = ha_activity_table_row(reading->result.table, ranked[i].row);
 
@@ -127,4 +167,18 @@ ha_page_add_costliest(HaPageReading *reading, const HaPeriod *request, json_t *d
 						json_pack("{so sI s[II]}", "rows", rows, "count", (json_int_t) count, "period",
 								  (json_int_t) reading->result.since_ms, (json_int_t) reading->result.until_ms));
 	return true;
+}
+
+bool
+ha_page_add_costliest(HaPageReading *reading, const HaPeriod *request, uint32_t table_oid, json_t *document)
+{
+	json_t *users;
+	bool ok;
+
+	if (request->table[0] == '\0')
+		return add_ranked(reading, request, NULL, document);
+	users = read_users(reading, table_oid);
+	ok = users != NULL && add_ranked(reading, request, users, document);
+	json_decref(users);
+	return ok;
 }

@@ -114,6 +114,8 @@ note_findings(void *self, const HaList *list)
 		json_t *kind = json_object_get(self, name);
 		json_t *count;
 
+		if (strcmp(name, HA_FINDING_MINOR_BLOAT) == 0)
+			continue;
 		if (kind == NULL && json_object_set_new(self, name, kind = json_pack("{si s[]}", "count", 0, "rows")) != 0)
 			continue;
 		count = json_object_get(kind, "count");

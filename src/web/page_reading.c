@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "activity/pure/abridge.h"
-#include "activity/pure/token.h"
 #include "web/page_parts.h"
 #include "web/page_reading.h"
 
@@ -75,23 +74,6 @@ bool
 ha_page_reading_covers(const HaPageReading *reading, const HaActivityRow *row)
 {
 	return reading->database == NULL || ha_page_is_shown_as(row->label[HA_LABEL_DATABASE], reading->database);
-}
-
-bool
-ha_page_mentions(const char *statement, const char *name)
-{
-	size_t wanted = strlen(name);
-
-	if (statement == NULL || strcasestr(statement, name) == NULL)
-		return false;
-	for (size_t length; *statement != '\0'; statement += length)
-	{
-		length = ha_token_word(statement);
-		if (*statement == '"' ? length == wanted + 2 && strncmp(statement + 1, name, wanted) == 0 :
-								length == wanted && strncasecmp(statement, name, wanted) == 0)
-			return true;
-	}
-	return false;
 }
 
 json_t *

@@ -44,7 +44,4 @@ extern json_t *ha_page_reading_id(const HaPageReading *reading, int64_t id);
 /* This returns the statement, abridged for a list; null if it is not recorded or may not be shown. */
 extern json_t *ha_page_reading_statement(const HaPageReading *reading, int64_t id);
 
-/* Does the statement have this name as a word, with or without quotes? */
-extern bool ha_page_mentions(const char *statement, const char *name);
-
 #endif

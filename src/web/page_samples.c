@@ -255,19 +255,66 @@ lock_zh(const char *lock)
 }
 
 static json_t *
-locks(const HaPage *page, bool trusted)
+own_rows(const HaPage *page, HaSampleId id)
 {
-	json_t *list = json_array();
+	const HaSampling *sampling = &ha_sampling[id];
+	json_t *own = json_array();
 
-	for (Rows rows = {.page = page, .id = HA_SAMPLE_LOCK_TREE}; next(&rows);)
-		json_array_append_new(list,
-							  json_pack("{so so so so so so so so}", "pid", ha_page_number(number(&rows, "pid")),
-										"depth", ha_page_number(number(&rows, "depth")), "held_up",
-										ha_page_number(number(&rows, "blocked")), "app", text_if(trusted, &rows, "app"),
-										"user", text_if(trusted, &rows, "user"), "on",
-										text_if(true, &rows, trusted ? "on" : "on_public"), "on_zh",
-										lock_zh(cell(&rows, trusted ? "on" : "on_public")), "for_ms",
-										ha_page_number(1000 * number(&rows, "for"))));
+	for (Rows rows = {.page = page, .id = id}; next(&rows);)
+	{
+		json_t *row = json_pack("{}");
+
+		for (uint32_t i = 0; sampling->column[i].name != NULL; i++)
+			ha_page_set_cell(row, sampling->column[i].name, rows.row.cell[i]);
+		json_array_append_new(own, row);
+	}
+	return own;
+}
+
+/* Without a login, a row of a lock tree has no names, and no statement. */
+static void
+add_locks(json_t *list, json_t *rows, const char *member, bool trusted)
+{
+	static const char *const open_keys[] = {"pid", "depth", "blocked", "more", "since", "db", "at", NULL};
+	static const char *const trusted_keys[] = {"app", "user", "on", "on_zh", NULL};
+	const json_t *row;
+	size_t index;
+
+	json_array_foreach(rows, index, row)
+	{
+		const char *target = json_string_value(json_object_get(row, "on_public"));
+		json_t *lock = json_pack("{so so}", "member", ha_page_text(member), "on", ha_page_text(target));
+
+		if (target != NULL)
+			json_object_set_new(lock, "on_zh", lock_zh(target));
+		for (const char *const *key = open_keys; *key != NULL; key++)
+			json_object_set(lock, *key, json_object_get(row, *key));
+		for (const char *const *key = trusted_keys; trusted && *key != NULL; key++)
+			json_object_set(lock, *key, json_object_get(row, *key));
+		json_array_append_new(list, lock);
+	}
+}
+
+/* The last list of a member that is gone says nothing about the present. */
+static json_t *
+locks(const HaPage *page, bool trusted, const json_t *now)
+{
+	const char *own_name = json_string_value(json_object_get(now, "by"));
+	json_t *own = own_rows(page, HA_SAMPLE_LOCK_TREE);
+	json_t *list = json_array();
+	HaSet heard = 0;
+
+	if (!page->snapshot.standalone)
+		heard = ha_page_verdict(page).heard;
+	add_locks(list, own, own_name, trusted);
+	json_decref(own);
+	for (; heard != 0; heard &= heard - 1)
+	{
+		const char *name = ha_members_name(&page->snapshot.status, ha_set_first(heard));
+
+		if (name != NULL && ha_set_first(heard) != page->snapshot.status.id)
+			add_locks(list, json_object_get(json_object_get(page->recent, "lock_tree"), name), name, trusted);
+	}
 	return list;
 }
 
@@ -314,6 +361,21 @@ unwatched(const HaPage *page)
 		if (number(&rows, "haops_database_watched") == 0)
 			json_array_append_new(list, text_if(true, &rows, "database"));
 	return list;
+}
+
+/* The sample of alerts has a row for each severity, unless the extension is missing. Returns null if rules run. */
+static json_t *
+why_no_rules(const HaPage *page)
+{
+	Rows rows = {.page = page, .id = HA_SAMPLE_ALERTS};
+
+	if (!ha_sheet_is_current(&page->sheet[HA_SAMPLE_ALERTS], page->snapshot.now_us))
+		return json_null();
+	if (!next(&rows))
+		return json_string("no_extension");
+	if (number(&rows, "monitor") == 0)
+		return json_string("monitor_off");
+	return json_null();
 }
 
 /* The cluster may be well while its databases are not. */
@@ -394,7 +456,7 @@ ha_page_add_samples(const HaPage *page, bool trusted, json_t *now)
 						ha_page_number(taken_us != 0 ? (double) (page->snapshot.now_us - taken_us) / 1000 : -1));
 	json_object_set_new(now, "alerts", alerts(page, trusted));
 	json_object_set_new(now, "load", load_now(page));
-	json_object_set_new(now, "locks", locks(page, trusted));
+	json_object_set_new(now, "locks", locks(page, trusted, now));
 	json_object_set_new(now, "statements", recent(page, "statements"));
 	json_object_set_new(now, "ends", ends(page));
 	json_object_set_new(now, "findings", findings(page, trusted));
@@ -406,6 +468,7 @@ ha_page_add_samples(const HaPage *page, bool trusted, json_t *now)
 							json_null() :
 							json_pack("{si sb}", "port", page->login_port, "tls", page->login_has_tls));
 	json_object_set_new(now, "unwatched", unwatched(page));
+	json_object_set_new(now, "no_rules", why_no_rules(page));
 	qualify_verdict(page, now);
 }
 
@@ -415,8 +478,8 @@ void
 ha_page_set_cell(json_t *object, const char *column, const char *cell)
 {
 	static const char numbers[] =
-		" analyzed blocked bytes count dead_rows depth for index_bytes partitions pid rows scans"
-		" state_at transaction_at used vacuumed ";
+		" analyzed blocked bytes count dead_rows depth idle_at index_bytes more oid partitions pid rows scans"
+		" since state_at transaction_at used vacuumed ";
 	char word[64];
 
 	snprintf(word, sizeof(word), " %s ", column);
@@ -431,19 +494,10 @@ ha_page_set_cell(json_t *object, const char *column, const char *cell)
 static void
 add_sessions(const HaPage *page, HaSampleId id, json_t *now)
 {
-	const HaSampling *sampling = &ha_sampling[id];
-	json_t *own = json_array();
+	const char *name = ha_sampling[id].name;
+	json_t *shared = json_object_get(page->recent, name);
 
-	for (Rows rows = {.page = page, .id = id}; next(&rows);)
-	{
-		json_t *row = json_pack("{}");
-
-		for (uint32_t i = 0; sampling->column[i].name != NULL; i++)
-			ha_page_set_cell(row, sampling->column[i].name, rows.row.cell[i]);
-		json_array_append_new(own, row);
-	}
-	json_object_set_new(now, sampling->name,
-						json_pack("{so sO?}", "own", own, "shared", json_object_get(page->recent, sampling->name)));
+	json_object_set_new(now, name, json_pack("{so sO?}", "own", own_rows(page, id), "shared", shared));
 }
 
 void

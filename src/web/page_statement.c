@@ -12,7 +12,6 @@
 
 #define PLANS_SHOWN 6
 #define RUNS_SHOWN 3
-#define PLAN_LASTS_MS (2 * HA_DAY_MS) /* An unchanged plan is stored again each day. */
 #define NO_ROW (-1)
 
 static json_t *
@@ -113,13 +112,14 @@ add_plan(HaPageReading *reading, int last, json_t *plans)
 	HaActivityRow first = row_at(table, first_row(table, last));
 	bool is_change = older != NO_ROW && row_at(table, older).label[HA_PLAN_TEXT][0] != '\0';
 	int64_t until_ms = newer != NO_ROW ? row_at(table, newer).value[HA_PLAN_AT_MS] :
-										 row_at(table, last).value[HA_PLAN_AT_MS] + PLAN_LASTS_MS;
+										 row_at(table, last).value[HA_PLAN_AT_MS] + HA_PAGE_PLAN_LASTS_MS;
 	HaActivityRow old;
 	json_t *plan;
 
 	if (until_ms <= reading->period.from_ms || (newer != NO_ROW && !is_change))
 		return true;
 	plan = of_plan(table, last);
+	json_object_set_new(plan, "table_oids", ha_page_text(row_at(table, last).label[HA_PLAN_TABLE_OIDS]));
 	json_object_set_new(plan, "until", newer != NO_ROW ? json_integer(until_ms) : json_null());
 	if (json_array_append_new(plans, plan) != 0 || !is_change)
 		return true;
@@ -138,7 +138,7 @@ add_plans(HaPageReading *reading, json_t *plans)
 
 	query.kind = HA_ACTIVITY_PLANS;
 	query.member = NULL;
-	query.from_ms -= PLAN_LASTS_MS;
+	query.from_ms -= HA_PAGE_PLAN_LASTS_MS;
 	if (!ha_page_reading_query(reading, &query))
 		return false;
 	table = reading->result.table;
@@ -201,5 +201,5 @@ ha_page_add_statement(HaPageReading *reading, json_t *document)
 	return json_object_set_new(statement, "trend", ha_page_trend(reading)) == 0 &&
 		add_plans(reading, json_object_get(statement, "plans")) &&
 		add_runs(reading, json_object_get(statement, "runs")) && ha_page_add_errors(reading, document) &&
-		ha_page_add_tables_of(reading, ha_activity_text(reading->texts, reading->statement), statement);
+		ha_page_add_tables_of(reading, statement);
 }

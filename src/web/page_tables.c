@@ -13,8 +13,7 @@
 typedef struct Search
 {
 	const HaPeriod *request;
-	const char *statement;
-	const char *steps;
+	const json_t *plans;
 	const char *order;
 	const char *schema_column;
 	const char *table_column;
@@ -51,33 +50,42 @@ ha_page_add_tables(HaPageReading *reading, const HaPeriod *request, json_t *docu
 
 /* ---- The tables of a statement ---- */
 
+static bool
+is_planned(const json_t *plans, const HaList *list, uint32_t row)
+{
+	const json_t *plan;
+	size_t index;
+
+	json_array_foreach(plans, index, plan)
+	{
+		const char *database = json_string_value(json_object_get(plan, "db"));
+		const char *oids = json_string_value(json_object_get(plan, "table_oids"));
+
+		if (database != NULL && oids != NULL && ha_page_is_shown_as(list->subject, database) &&
+			ha_activity_has_oid(oids, strtoul(ha_list_cell(list, row, "oid"), NULL, 10)))
+			return true;
+	}
+	return false;
+}
+
 static void
-note_mentioned(void *self, const HaList *list)
+note_planned(void *self, const HaList *list)
 {
 	Search *search = self;
 
 	for (uint32_t row = 0; row < list->rows; row++)
 	{
-		const char *table = ha_list_cell(list, row, "table");
-
-		if (ha_page_mentions(search->statement, table) ||
-			(search->steps != NULL && ha_page_mentions(search->steps, table)))
-			ha_page_rank_row(search->rows, 2 * (size_t) HA_PAGE_ROWS, "bytes", list, row);
+		if (is_planned(search->plans, list, row))
+			ha_page_rank_row(search->rows, SHOWN, "bytes", list, row);
 	}
 }
 
 bool
-ha_page_add_tables_of(HaPageReading *reading, const char *statement, json_t *document)
+ha_page_add_tables_of(HaPageReading *reading, json_t *document)
 {
-	/* The plan also names the tables behind a view, and those of a text that was cut. */
-	char *steps = json_dumps(json_object_get(json_array_get(json_object_get(document, "plans"), 0), "steps"), 0);
-	Search search = {.statement = statement, .steps = steps, .rows = json_array()};
-	bool ok;
+	Search search = {.plans = json_object_get(document, "plans"), .rows = json_array()};
+	bool ok = ha_page_read_lists(reading, "tables", note_planned, &search);
 
-	for (char *quote = steps; quote != NULL && (quote = strpbrk(quote, "\"\\")) != NULL;)
-		*quote = ' ';
-	ok = ha_page_read_lists(reading, "tables", note_mentioned, &search);
-	free(steps);
 	json_object_set_new(document, "tables", search.rows);
 	return ok;
 }
@@ -114,6 +122,7 @@ ha_page_add_table(HaPageReading *reading, const HaPeriod *request, json_t *docum
 {
 	json_t *table = json_pack("{}");
 	json_t *bytes;
+	double oid;
 
 	if (json_object_set_new(document, "table", table) != 0)
 		return ha_fault(&reading->fault, NULL, "out of memory");
@@ -121,7 +130,8 @@ ha_page_add_table(HaPageReading *reading, const HaPeriod *request, json_t *docum
 		!add_own(reading, request, "findings", table))
 		return false;
 	bytes = json_object_get(json_array_get(json_object_get(table, "tables"), 0), "bytes");
+	oid = json_number_value(json_object_get(json_array_get(json_object_get(table, "tables"), 0), "oid"));
 	return json_object_set_new(table, "sizes",
 							   ha_page_sizes(reading, request, bytes != NULL ? json_number_value(bytes) : -1)) == 0 &&
-		ha_page_add_costliest(reading, request, document);
+		ha_page_add_costliest(reading, request, (uint32_t) oid, document);
 }

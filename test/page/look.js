@@ -1,12 +1,13 @@
 /*
  * Opens the page in Chromium, waits until its text matches, and prints what it saw as one line of JSON.
  *
- *     node look.js URL PATTERN [PICTURE [WIDTH [blocker|statement|views|stay]]]
+ *     node look.js URL PATTERN [PICTURE [WIDTH [blocker|statement|views|stay|refused]]]
  *
  * With "blocker" it then clicks the top of the lock waits in the chart, and the first blocker. Last, it tries the
  * other ways to choose a period. With "statement" it leaves a statement's view, and returns by the list of statements.
  * With "views" it goes from the overview to a statement and its table, and then through the other views.
  * With "stay" it waits for two more refreshes, and reports an error if the chart vanishes after it has been drawn.
+ * With "refused" the server then stops accepting the login.
  */
 'use strict';
 const { chromium } = require('playwright-core');
@@ -149,6 +150,10 @@ async function look(url, pattern, picture, width, action) {
 		.waitFor({ timeout: 25000 })
 		.catch(() => {});
 	if (action === 'stay') await page.waitForResponse(/now\.json/).then(() => page.waitForResponse(/now\.json/));
+	if (action === 'refused') {
+		await page.route(/now\.json/, route => route.fulfill({ status: 401 }));
+		await page.locator('.verdict a').waitFor();
+	}
 	if (action === 'blocker') await clickToBlocker(page);
 	if (action === 'statement') await leaveAndReturn(page);
 	const views = action === 'views' && (await visitViews(page, picture));

@@ -38,3 +38,20 @@ ha_activity_kind(const char *name)
 		kind++;
 	return kind;
 }
+
+bool
+ha_activity_has_oid(const char *oids, unsigned long wanted)
+{
+	while (*oids != '\0')
+	{
+		unsigned long oid = 0;
+
+		for (; *oids != ' ' && *oids != '\0'; oids++)
+			oid = 10 * oid + (unsigned long) (*oids - '0');
+		if (oid == wanted && oid != 0)
+			return true;
+		if (*oids == ' ')
+			oids++;
+	}
+	return false;
+}

@@ -57,7 +57,7 @@ enum
 	HA_LOAD_PRIMARY,		/* samples taken as a primary */
 	HA_LOAD_UNTIL_MS,		/* time of the last sample */
 	HA_LOAD_STATEMENTS_MS,	/* of the last sample of statements */
-	HA_LOAD_RESET_MS,		/* of the last one before pg_stat_statements was reset; 0 = it was not */
+	HA_LOAD_RESET_MS,		/* of the last one before its counters were reset, or the sampler ended; 0 = neither */
 	HA_LOAD_LAG_MS,			/* greatest replay lag of a standby */
 	HA_LOAD_CHECKPOINT_SYNC /* In so many samples a checkpoint was flushing a file. */
 };
@@ -335,5 +335,8 @@ extern const HaActivityLayout ha_activity_layout[HA_ACTIVITY_KINDS];
 
 /* HA_ACTIVITY_KINDS if none has this name. */
 extern HaActivityKind ha_activity_kind(const char *name);
+
+/* This function searches a label with the OIDs of tables. */
+extern bool ha_activity_has_oid(const char *oids, unsigned long wanted);
 
 #endif

@@ -61,6 +61,32 @@ begins_list(Token keyword, Token bracket)
 		is_parameter(*item.at == '(' ? token_after(item) : item);
 }
 
+static bool
+is_constant(Token token)
+{
+	return is_parameter(token) || ha_token_is(token.at, token.length, "true") ||
+		ha_token_is(token.at, token.length, "false") || ha_token_is(token.at, token.length, "null");
+}
+
+/* A sign is part of a constant for pg_stat_statements. A list of constants counts as one. */
+uint64_t
+ha_variant_shape(const char *sql, uint64_t seed)
+{
+	uint64_t hash = FNV_OFFSET ^ seed;
+	bool follows_constant = false;
+
+	for (Token token = token_after((Token){sql, 0}); token.length > 0; token = token_after(token))
+	{
+		if (strchr(",-;", *token.at) != NULL || (follows_constant && is_constant(token)))
+			continue;
+		follows_constant = is_constant(token);
+		for (size_t i = 0; i < token.length && !follows_constant; i++)
+			hash = (hash ^ (unsigned char) token.at[i]) * FNV_PRIME;
+		hash = (hash ^ follows_constant) * FNV_PRIME;
+	}
+	return hash;
+}
+
 /* Only the first item of a list counts. The numbers of parameters do not, because they depend on the lists before. */
 int64_t
 ha_variant_hash(const char *sql, uint64_t seed)

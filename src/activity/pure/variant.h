@@ -12,4 +12,7 @@
 /* The result is positive and equal for all variants of a statement, or 0 if the statement has no list. It is stored. */
 extern int64_t ha_variant_hash(const char *sql, uint64_t seed);
 
+/* This hash is the same for the text of a session and for that of pg_stat_statements, once both are redacted. */
+extern uint64_t ha_variant_shape(const char *sql, uint64_t seed);
+
 #endif

@@ -285,7 +285,8 @@ CREATE TABLE haops_internal.alert (
 	reason text,
 	summary_zh text,
 	summary_en text,
-	worst jsonb);
+	worst jsonb,
+	description_zh text);
 CREATE INDEX alert_present ON haops_internal.alert (rule) WHERE ended_at IS NULL;
 CREATE INDEX alert_past ON haops_internal.alert (ended_at) WHERE ended_at IS NOT NULL;
 COMMENT ON TABLE haops_internal.alert IS
@@ -315,6 +316,7 @@ COMMENT ON COLUMN haops_internal.alert.summary_en IS 'the same in English, whate
 COMMENT ON COLUMN haops_internal.alert.worst IS
 'severity, value, labels, summary and summary_zh at its worst; NULL: the present ones';
 COMMENT ON COLUMN haops_internal.alert.description IS 'with labels and value filled in';
+COMMENT ON COLUMN haops_internal.alert.description_zh IS 'the same in Chinese, for the page';
 COMMENT ON COLUMN haops_internal.alert.suppressed_by IS
 'the silence, or the alert that inhibits it; NULL: it is not suppressed';
 COMMENT ON COLUMN haops_internal.alert.definition IS

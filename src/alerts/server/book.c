@@ -273,6 +273,9 @@ take_finding(HaAlertEntry *entry, const HaResult *result, HaFinding finding, con
 	entry->changed |= ha_book_replace(entry, &entry->description,
 									  ha_finding_words(rule, &finding, leader, rule->description[language], language,
 													   HA_FINDING_SIZE(description)));
+	entry->changed |= ha_book_replace(entry, &entry->description_zh,
+									  ha_finding_words(rule, &finding, leader, rule->description[HA_LANGUAGE_ZH],
+													   HA_LANGUAGE_ZH, HA_FINDING_SIZE(description)));
 }
 
 static void
@@ -482,6 +485,7 @@ ha_book_page_alert(HaBookPage *page, const HaAlertEntry *entry, int64 ended_us, 
 	ha_book_json(json, "summary_en", entry->summary_en);
 	ha_book_json(json, "summary_zh", entry->summary_zh);
 	ha_book_json(json, "description", entry->description);
+	ha_book_json(json, "description_zh", entry->description_zh);
 	ha_book_json(json, "suppressed_by", entry->suppressed);
 	ha_book_json(json, "definition", entry->definition);
 	ha_book_json(json, "reason", reasons[reason][HA_LANGUAGE_EN]);

@@ -36,6 +36,7 @@ typedef struct HaAlertEntry
 	HaFinding finding;		  /* the last one that was an alert, with the label node */
 	char *value_now;		  /* of a row that is none any more; NULL = there is no such row */
 	char *summary_en;
+	char *description_zh;
 	char *summary_zh; /* both NULL until this worker has evaluated it */
 	char *summary;	  /* in pg_haops.language */
 	char *description;

@@ -23,7 +23,7 @@ BEGIN
 
 	INSERT INTO haops_internal.alert AS e (alert_id, fingerprint, rule, labels, severity, state, since, starts_at,
 		fired_at, ended_at, notified_at, unknown_since, transition, value, summary, description, suppressed_by,
-		definition, reason, summary_zh, summary_en, worst)
+		definition, reason, summary_zh, summary_en, worst, description_zh)
 	SELECT r.alert_id, r.fingerprint, r.rule, r.labels, r.severity, r.state, haops_internal.alert_time(r.since_us),
 		haops_internal.alert_time(r.starts_us), haops_internal.alert_time(r.fired_us),
 		haops_internal.alert_time(r.ended_us), haops_internal.alert_time(r.notified_us),
@@ -32,17 +32,18 @@ BEGIN
 		coalesce(r.summary_zh, a.summary_zh), coalesce(r.summary_en, a.summary_en),
 		CASE WHEN a.alert_id IS NULL THEN NULL WHEN (a.severity, a.value) = (r.severity, r.value) THEN a.worst
 			WHEN haops_internal.alert_rank(r.rule, w.worst ->> 'severity', w.worst ->> 'value')
-				> haops_internal.alert_rank(r.rule, r.severity, r.value) THEN w.worst END
+				> haops_internal.alert_rank(r.rule, r.severity, r.value) THEN w.worst END,
+		coalesce(r.description_zh, a.description_zh)
 	FROM jsonb_to_recordset(round -> 'alerts') AS r (alert_id text, fingerprint text, rule text, labels jsonb,
 		severity text, state text, since_us bigint, starts_us bigint, fired_us bigint, ended_us bigint,
 		notified_us bigint, unknown_since_us bigint, transition integer, value text, summary text, description text,
-		suppressed_by text, definition text, reason text, summary_zh text, summary_en text)
+		suppressed_by text, definition text, reason text, summary_zh text, summary_en text, description_zh text)
 	LEFT JOIN LATERAL (SELECT * FROM haops_internal.alert WHERE alert_id = r.alert_id OFFSET 0) a ON true
 	CROSS JOIN LATERAL (SELECT coalesce(a.worst, jsonb_build_object('severity', a.severity, 'value', a.value,
 		'labels', a.labels, 'summary', a.summary, 'summary_zh', a.summary_zh))) AS w (worst)
 	ON CONFLICT (alert_id) DO UPDATE SET (alert_id, fingerprint, rule, labels, severity, state, since, starts_at,
 		fired_at, ended_at, notified_at, unknown_since, transition, value, summary, description, suppressed_by,
-		definition, reason, summary_zh, summary_en, worst) = ROW(excluded.*);
+		definition, reason, summary_zh, summary_en, worst, description_zh) = ROW(excluded.*);
 
 	-- A channel is told when it has a notification of the present severity.
 	-- To one that has none, the alert begins; to those that have, the end

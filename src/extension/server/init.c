@@ -23,6 +23,8 @@
 #include "inspect/server/history/ddl_hook.h"
 #include "inspect/server/history/inbox.h"
 #include "inspect/server/history/recorder.h"
+#include "inspect/server/filesystems.h"
+#include "inspect/server/history/lock_trees.h"
 #include "inspect/server/history/running.h"
 #include "inspect/server/history/transactions.h"
 #include "inspect/server/history/shmem.h"
@@ -155,8 +157,10 @@ _PG_init(void)
 		return;
 
 	define_settings();
-	ha_sampler_load_callback = ha_recorder_load;
-	ha_sampler_running_callback = ha_running_sheet;
+	ha_sampler_makers[HA_SAMPLE_LOAD] = ha_recorder_load;
+	ha_sampler_makers[HA_SAMPLE_RUNNING] = ha_running_sheet;
+	ha_sampler_makers[HA_SAMPLE_LOCK_TREE] = ha_lock_trees_sheet;
+	ha_sampler_makers[HA_SAMPLE_DISK] = ha_filesystems_sheet;
 	ha_sampler_history_callback = ha_recorder_turn;
 	ha_gate_lease_callback = ha_web_board_lease;
 	ha_workers_callbacks = (HaWorkerCallbacks){ha_sessions_enlist_worker, ha_fence_keeps_records};

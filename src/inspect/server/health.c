@@ -28,7 +28,6 @@
 #include "utils/syscache.h"
 #include "utils/timestamp.h"
 
-HA_SQL_FUNCTION(ha_api_filesystems);
 HA_SQL_FUNCTION(ha_api_temp_files_in);
 HA_SQL_FUNCTION(ha_api_setting_is_own);
 HA_SQL_FUNCTION(ha_api_connections_taken);
@@ -108,60 +107,6 @@ ha_api_setting_is_own(PG_FUNCTION_ARGS)
 }
 
 /* ---- File systems ---- */
-
-/* NULLs for what can't be asked: a mount that is gone. */
-static void
-put_place(FunctionCallInfo fcinfo, const char *place, const char *name, const char *path)
-{
-	struct statvfs space;
-	struct stat st;
-	HaRow row = {0};
-
-	ha_row_add_text(&row, place);
-	ha_row_add_text(&row, name);
-	ha_row_add_text(&row, path);
-	if (statvfs(path, &space) == 0 && stat(path, &st) == 0)
-	{
-		ha_row_add_int8(&row, (int64) space.f_blocks * (int64) space.f_frsize);
-		ha_row_add_int8(&row, (int64) space.f_bavail * (int64) space.f_frsize);
-		ha_row_add_int8(&row, (int64) st.st_dev);
-	}
-	else
-	{
-		for (int i = 0; i < 3; i++)
-			ha_row_add_null(&row);
-	}
-	ha_row_put(fcinfo, &row);
-}
-
-/* haops_internal.filesystems() */
-Datum
-ha_api_filesystems(PG_FUNCTION_ARGS)
-{
-	char path[MAXPGPATH];
-	DIR *tablespaces;
-	struct dirent *entry;
-
-	InitMaterializedSRF(fcinfo, 0);
-	put_place(fcinfo, "data directory", NULL, DataDir);
-	join_path_components(path, DataDir, "pg_wal");
-	put_place(fcinfo, "wal", NULL, path);
-	tablespaces = AllocateDir("pg_tblspc");
-	while ((entry = ReadDir(tablespaces, "pg_tblspc")) != NULL)
-	{
-		Oid tablespace = (Oid) strtoul(entry->d_name, NULL, 10);
-		char *name;
-
-		CHECK_FOR_INTERRUPTS();
-		name = tablespace != InvalidOid ? get_tablespace_name(tablespace) : NULL;
-		if (name == NULL)
-			continue;
-		snprintf(path, sizeof(path), "%s/pg_tblspc/%u", DataDir, tablespace);
-		put_place(fcinfo, "tablespace", name, path);
-	}
-	FreeDir(tablespaces);
-	return (Datum) 0;
-}
 
 /* Files that processes share lie one folder deeper (fileset.c, 15 to 19; 161_advice_corners.pl). All may vanish. */
 static void

@@ -130,7 +130,8 @@ SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT number, title, lines, coalesce(c.code, 'chapter.state'),
 		row_number() OVER (ORDER BY c.n, array_position(c.numbers, number), number)
-	FROM (SELECT number, CASE WHEN zh THEN title_zh ELSE title END, rows
+	FROM (SELECT number, CASE WHEN zh THEN title_zh ELSE title END,
+				CASE number WHEN 93 THEN haops_internal.report_costly_plans(report) ELSE rows END
 			FROM json_to_recordset((report ->> 'sections')::json)
 				AS s (number integer, title text, title_zh text, rows json)
 			WHERE number <> 60
@@ -166,31 +167,12 @@ $$;
 COMMENT ON FUNCTION haops_internal.report_contents(json, boolean, boolean) IS
 'the links to the sections, and one line for all that are empty';
 
-CREATE FUNCTION haops_internal.report_key_figures(report json, zh boolean) RETURNS text
-LANGUAGE sql STABLE STRICT PARALLEL SAFE
-SET search_path = pg_catalog, pg_temp
-AS $$
-	SELECT string_agg(haops_internal.format_message(sentence, zh) || haops_internal.report_word('report.full_stop', zh),
-		CASE WHEN zh THEN '' ELSE ' ' END ORDER BY n)
-	FROM json_extract_path(haops_internal.report_lines(report, 64), '0') AS total,
-		json_extract_path(haops_internal.report_lines(report, 180), '0') AS backup,
-		unnest(ARRAY[
-			haops_internal.msg('summary.load', haops_internal.report_number((total ->> 'transactions')::numeric),
-				haops_internal.report_number(round((total ->> 'load')::numeric, 2))),
-			haops_internal.msg('summary.backup', backup ->> 'time', backup ->> 'state'),
-			haops_internal.msg('summary.disk', (SELECT round(100 * max((d ->> 'share')::numeric)) || ' %'
-				FROM json_array_elements(haops_internal.report_lines(report, 110)) d))])
-			WITH ORDINALITY AS s (sentence, n)
-$$;
-COMMENT ON FUNCTION haops_internal.report_key_figures(json, boolean) IS
-'the load, the last backup and the fullest disk, which is all that a healthy week needs';
-
 -- That nothing has hurt can only be said if the history, the events and the alerts were read.
 CREATE FUNCTION haops_internal.report_lead(report json, html boolean, zh boolean) RETURNS text
 LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-	SELECT concat(coalesce(
+	SELECT concat(haops_internal.report_key_facts(report, html, zh), coalesce(
 		(SELECT format(CASE WHEN html THEN E'<ol class="summary">%s</ol>\n' ELSE E'%s\n' END,
 				string_agg(format(CASE WHEN html THEN E'<li class="is-%2$s">%3$s %4$s%5$s</li>\n'
 						ELSE E'%1$s. %3$s%5$s %4$s\n' END, ordinality, severity,
@@ -203,7 +185,6 @@ AS $$
 			HAVING count(*) > 0),
 		format(CASE WHEN html THEN E'<p class="summary">%s</p>\n' ELSE E'%s\n\n' END,
 			haops_internal.report_word(CASE WHEN is_partial THEN 'summary.unknown' ELSE 'summary.nothing' END, zh))),
-		haops_internal.report_paragraph(haops_internal.report_key_figures(report, zh), html),
 		CASE WHEN is_partial
 			THEN haops_internal.report_paragraph(haops_internal.report_word('summary.partial', zh), html) END,
 		CASE WHEN report ->> 'from' IS NULL AND report ->> 'last_report' IS NOT NULL
@@ -323,6 +304,5 @@ GRANT EXECUTE ON FUNCTION haops.report(text, text, text), haops_internal.report_
 	haops_internal.report_panel(integer, text, text, boolean, boolean),
 	haops_internal.report_link(integer, text, boolean), haops_internal.report_outline(json, boolean),
 	haops_internal.report_contents(json, boolean, boolean), haops_internal.report_lead(json, boolean, boolean),
-	haops_internal.report_key_figures(json, boolean),
 	haops_internal.report_write(json, json, text, text), haops_internal.report_brief(json, json, text)
 	TO pg_monitor, haops_operator;

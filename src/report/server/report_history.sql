@@ -105,7 +105,7 @@ AS $$
 		'connections', round(connections / seconds, 1), 'first', first,
 		'statement_ms', (SELECT round(sum(value[2]) / 1e6) FROM haops_internal.history_of('statements', $1, $2, ~16)
 			WHERE label[4] = 't' AND EXISTS (SELECT FROM pg_settings WHERE name = 'pg_stat_statements.max')),
-		'waited_ms', (SELECT coalesce(sum(value[5]), 0) FROM haops_internal.history_of('locks', $1, $2, ~0)),
+		'waited_ms', 1000 * waited_s,
 		'growth_bytes', (SELECT sum(growth_bytes) FROM haops.table_growth($1, $2)
 			WHERE database = of_database OR of_database IS NULL))
 		|| coalesce((SELECT jsonb_build_object('errors', coalesce(sum(value[1]), 0),
@@ -114,7 +114,7 @@ AS $$
 			HAVING count(*) > 0 OR EXISTS (SELECT FROM haops_internal.history_of('connections', $1, $2, ~0))), '{}')
 	FROM (SELECT greatest(max(value[1]), sum(value[9])) AS seconds, sum(value[2]) AS transactions,
 			sum(value[3]) AS connections, sum(value[4] + value[5] + value[6] + value[7] + value[8]) AS active,
-			min(since) AS first
+			sum(value[7]) AS waited_s, min(since) AS first
 		FROM haops_internal.history_of('load', $1, $2)) l
 	WHERE seconds > 0
 $$;

@@ -74,7 +74,7 @@ AS $sections$ VALUES
 		FROM (SELECT DISTINCT ON (kind) * FROM haops.drills WHERE verdict IN ('passed', 'failed')
 			ORDER BY kind, started DESC) d WHERE verdict = 'failed'
 		UNION ALL
-		SELECT 'info', haops_internal.msg('backups'), haops_internal.msg('report.no_backups')
+		SELECT 'warning', haops_internal.msg('backups'), haops_internal.msg('report.no_backups')
 		WHERE current_setting('archive_mode') = 'off' AND NOT EXISTS (SELECT FROM haops.backup_server)) f) AS rest $q$),
 (40, 'section.replication', false, $q$
 	SELECT standby AS member, haops_internal.msg(state) AS state, pg_size_pretty(lag_bytes) AS lag,
@@ -234,7 +234,7 @@ AS $sections$ VALUES
 	SELECT date_trunc('second', started)::text AS "time", haops_internal.msg(kind) AS kind,
 		haops_internal.msg(state) AS state, pg_size_pretty(size_bytes) AS size,
 		date_trunc('second',
-		duration)::text AS duration
+		duration)::text AS duration, state AS code
 	FROM haops.backups LIMIT 10 $q$),
 (190, 'section.drills', false, $q$
 	SELECT date_trunc('second', started)::text AS "time", haops_internal.msg(kind) AS kind,

@@ -128,12 +128,12 @@ AS $$
 	FROM total, (SELECT statement FROM error WHERE sqlstate = '40P01' ORDER BY errors DESC LIMIT 1) e
 	WHERE deadlocks > 0
 	UNION ALL
-	SELECT 86, 'warning', haops_internal.msg_join('. ',
+	SELECT CASE WHEN l IS NULL THEN 62 ELSE 86 END, 'warning', haops_internal.msg_join('. ',
 			haops_internal.msg('summary.locks', haops_internal.report_duration(waited_ms)),
 			coalesce(haops_internal.msg('summary.blocker', l ->> 'application', l ->> 'time', l ->> 'object'),
 				haops_internal.msg('summary.unnamed_blocker', l ->> 'time', l ->> 'object'))), NULL
 	FROM total, json_extract_path(haops_internal.report_lines(report, 86), '0') AS l
-	WHERE l IS NOT NULL AND waited_ms >= notable_ms
+	WHERE waited_ms >= notable_ms
 	UNION ALL
 	(SELECT 118, 'info', haops_internal.msg('summary.growth', name, database, haops_internal.report_size(growth_bytes),
 			haops_internal.report_size(bytes)), NULL

@@ -18,8 +18,10 @@ DROP FUNCTION IF EXISTS haops_internal.legacy_rule_inhibitors, haops_internal.le
 	haops_internal.legacy_rules_forward, haops_internal.legacy_rules_refresh;
 DROP VIEW IF EXISTS haops_internal.legacy_rule_name;
 
-DROP FUNCTION IF EXISTS haops_internal.without_strings,
+DROP FUNCTION IF EXISTS haops_internal.without_strings, haops_internal.report_key_figures,
 	haops_internal.report_statements(timestamptz, timestamptz, boolean, text);
+
+ALTER TABLE IF EXISTS haops_internal.alert ADD IF NOT EXISTS description_zh text;
 
 -- These have other arguments or columns.
 DROP VIEW IF EXISTS haops_internal.error_alert, haops_internal.regression_alert;

@@ -57,6 +57,7 @@ function header(stale) {
 				onclick: () => {
 					lang = lang === 'zh' ? 'en' : 'zh';
 					kept.set('lang', lang);
+					if (parameter('lang')) history.replaceState(null, '', addressWith({ lang }));
 					show();
 				},
 			},
@@ -102,7 +103,7 @@ function show() {
 	if (!now) return;
 	W = WORDS[lang];
 	document.documentElement.lang = lang === 'zh' ? 'zh-CN' : 'en';
-	const stale = ageOf() > 5000,
+	const stale = ageOf() > 5000 || Boolean(window.isLoginRefused),
 		f = frame(),
 		c = now.cluster,
 		top = verdict(stale),
@@ -164,6 +165,7 @@ async function ask(what, limit = 4000) {
 			signal: stop.signal,
 			cache: 'no-cache',
 		});
+		window.isLoginRefused ||= answer.status === 401;
 		return await answer.json();
 	} catch (e) {
 		return null;
@@ -180,7 +182,9 @@ function take(answer) {
 	refreshPeriods(); /* The view depends on the login, and must not be drawn from the document of another view. */
 }
 async function turn() {
-	if (!document.hidden || !now) {
+	/* A password that is no longer right is not sent again each second. */
+	if (window.isLoginRefused) show();
+	else if (!document.hidden || !now) {
 		refreshPeriods();
 		const old = Date.now() - askedPast > 10e3,
 			[answer, history] = await Promise.all([

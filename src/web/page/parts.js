@@ -5,10 +5,14 @@
 
 /* ---- Is everything well, who leads, and what would the next failure do? ---- */
 
+/** @param {{page: string}} member Another page cannot know the language that this browser has kept for this one. */
+const pageOf = member => `${member.page}/?lang=${lang}`;
+
 function verdict(stale) {
 	const v = stale
-		? { level: 'unknown', code: 'stale', member: now.by, age: span(ageOf()) }
+		? { level: 'unknown', code: window.isLoginRefused ? 'refused' : 'stale', member: now.by, age: span(ageOf()) }
 		: { ...now.verdict, leader: now.cluster.leader };
+	if (v.level === 'ok' && now.no_rules) Object.assign(v, { code: 'no_rules', level: 'warning' });
 	if (v.level === 'ok' && now.unwatched.length) Object.assign(v, { code: 'unwatched', level: 'warning' });
 	const next = { ...now.next, leader: now.cluster.leader };
 	const forecast = () =>
@@ -25,9 +29,10 @@ function verdict(stale) {
 		stalled: W.stalledText,
 		paused: W.pausedText,
 		stale: W.staleText,
+		refused: () => [W.refusedText, h('a', { href: addressWith({}) }, W.logIn)],
 	}[v.code];
 	const others =
-		stale || v.code === 'fenced' || v.code === 'no_majority'
+		v.code === 'stale' || v.code === 'fenced' || v.code === 'no_majority'
 			? now.members.filter(m => m.page && m.name !== now.by)
 			: [];
 	return h(
@@ -40,7 +45,7 @@ function verdict(stale) {
 			null,
 			text ? text(v) : forecast(),
 			others.length
-				? [W.openOther, others.map((m, i) => [i ? ', ' : '', h('a', { href: m.page }, clean(m.name))])]
+				? [W.openOther, others.map((m, i) => [i ? ', ' : '', h('a', { href: pageOf(m) }, clean(m.name))])]
 				: '',
 		),
 	);
@@ -65,12 +70,12 @@ function alerts() {
 			text: m.name + W.colon + local(m, 'reason'),
 			help: local(m, 'remedy'),
 		}));
-	/* A description with values exists in Chinese only if that is the server's language, or a channel got it. */
-	const help = a => (lang === 'zh' && a.help ? a.help_zh || W.untranslatedHelp : a.help);
 	const title = a => (!now.trusted && window.RULE_TITLES.get(a.text)?.[lang]) || local(a, 'text');
 	/* A finding whose alert has fired is in both lists. */
-	const raised = new Map(now.alerts.map(a => [a.id, { ...a, text: title(a), help: help(a) }]));
+	const raised = new Map(now.alerts.map(a => [a.id, { ...a, text: title(a), help: local(a, 'help') }]));
 	for (const f of now.findings) raised.set(f.id, { ...raised.get(f.id), ...f, text: title(f) });
+	if (now.no_rules)
+		problems.push({ id: 'no rules', level: 'warning', text: W.notChecked, help: W.whyNoRules[now.no_rules] });
 	if (now.unwatched.length)
 		problems.push({
 			id: 'unwatched',
@@ -243,7 +248,7 @@ function members(f) {
 						h(
 							'div',
 							{ class: 'who' },
-							m.page && m.name !== now.by ? h('a', { href: m.page }, bold(m.name)) : bold(m.name),
+							m.page && m.name !== now.by ? h('a', { href: pageOf(m) }, bold(m.name)) : bold(m.name),
 							h(
 								'small',
 								{ class: m.state === 'gone' || m.state === 'fenced' ? 'critical' : null },
@@ -278,6 +283,7 @@ function changes() {
 	const names = new Map(Object.entries(now[`names_${lang}`] || {})),
 		named = name => names.get(name) || name;
 	const rows = (now.changes || []).map(c => ({ ...c, member: named(c.member), about: named(c.about) }));
+	rows.sort((a, b) => b.at - a.at);
 	const line = c =>
 		h(
 			'div',
@@ -358,11 +364,12 @@ function work() {
 			['d', W.elsewhere, s.other],
 		],
 		total = parts.reduce((sum, p) => sum + p[2], 0);
+	const locks = window.lockOverview();
 	let x = 0;
 	return h(
 		'section',
-		{ class: 'panel' },
-		h('h2', null, W.work),
+		{ id: 'work', class: 'panel' },
+		h('div', { class: 'head' }, h('h2', null, W.work), total > 0 && h('small', null, W.sessionsOf(clean(now.by)))),
 		h(
 			'div',
 			{ class: 'rows' },
@@ -398,41 +405,8 @@ function work() {
 							),
 						),
 					]
-				: h('p', { class: 'soft' }, W.idle),
-			(now.locks || []).length
-				? h(
-						'ul',
-						{ class: 'locks' },
-						now.locks.map(l =>
-							h(
-								'li',
-								{ class: 'line tree', style: { '--depth': String(l.depth) } },
-								h(
-									'span',
-									{ class: 'grow' },
-									l.depth ? '└ ' : '',
-									bold(l.app || l.user || l.pid || '?'),
-									' ',
-									h(
-										'small',
-										null,
-										[(l.app || l.user) && l.pid, local(l, 'on')]
-											.filter(Boolean)
-											.map(clean)
-											.join(' · '),
-									),
-								),
-								h(
-									'small',
-									null,
-									l.held_up ? W.holds(l.held_up, span(l.for_ms || 0)) : W.waits(span(l.for_ms || 0)),
-								),
-							),
-						),
-					)
-				: total && !s.lock
-					? h('p', { class: 'soft' }, W.nobodyWaits)
-					: null,
+				: h('p', { class: 'soft' }, W.idleOn(clean(now.by))),
+			locks.length ? locks : total > 0 && !s.lock && h('p', { class: 'soft' }, W.nobodyWaits),
 		),
 	);
 }

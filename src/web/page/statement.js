@@ -61,7 +61,7 @@ function trendCharts(answer) {
 	const common = {
 		source: answer,
 		range: shownRange(answer),
-		gaps: answer.chart.gaps,
+		gaps: [...answer.chart.gaps, ...answer.statement_gaps],
 		marks: changes.map(plan => [plan.since, '']),
 		text: short,
 		onpick: (from, to) => {
@@ -69,6 +69,8 @@ function trendCharts(answer) {
 			setRange({ from: isoTime(from - margin), to: isoTime(to + margin + 999) });
 		},
 	};
+	const lacksCalls = from => common.gaps.some(([first, last]) => first < from + trend.step && last > from);
+	const rates = trend.calls_s.map((rate, i) => (lacksCalls(trend.from + i * trend.step) ? null : rate));
 	const line = (id, more) =>
 		chart({
 			...common,
@@ -85,7 +87,7 @@ function trendCharts(answer) {
 		{ key: 'charts', class: 'charts pairs trend' },
 		line('mean_ms', { text: span, least: 0.01, marks: changes.map(plan => [plan.since, W.planChanged]) }),
 		line('blocks'),
-		line('calls_s', { least: 0.01 }),
+		line('calls_s', { least: 0.01, series: [{ color: 'a', values: rates }] }),
 		errorChart(common, answer.chart),
 	);
 }
@@ -148,13 +150,16 @@ function planChange(plan, place) {
 
 /** @param {Plan[]} plans */
 function advice(plans) {
-	const advised = plans.filter(plan => !plan.until).flatMap(plan => plan.advice.map(line => [plan.db, line]));
-	const distinct = [...new Map(advised.map(pair => [pair.join(), pair])).values()];
+	const advised = plans.filter(plan => !plan.until && plan.advice.length > 0);
+	const distinct = [...new Map(advised.map(plan => [[plan.db, plan.advice].join(), plan])).values()];
 	if (!distinct.length) return null;
-	const suggestion = ([database, line]) =>
-		line.startsWith('--')
-			? h('p', null, clean(line.replace(/^--\s*/, '')))
-			: [h('p', { class: 'soft' }, W.adviceText(clean(database))), copyable([line.replace(/;?$/, ';')])];
+	const suggestion = ({ db, advice: lines }) => {
+		const statements = lines.filter(line => !line.startsWith('--')).map(line => line.replace(/;?$/, ';'));
+		return [
+			lines.filter(line => line.startsWith('--')).map(line => h('p', null, clean(line.replace(/^--\s*/, '')))),
+			statements.length > 0 && [h('p', { class: 'soft' }, W.adviceText(clean(db))), copyable(statements)],
+		];
+	};
 	return part('advice', W.advice, distinct.map(suggestion));
 }
 
@@ -194,7 +199,7 @@ window.statementView = () => {
 		parameter('database'),
 		(trend.calls > 0 || plans.length > 0) && `queryid ${id}`,
 		trend.calls > 0 && W.totals(number(trend.calls), span(trend.total_ms)),
-		trend.partial && W.partial,
+		(trend.partial || answer.statement_gaps.length > 0) && W.partial,
 	];
 	return [
 		id &&

@@ -49,7 +49,7 @@ function tableFacts(row, findings) {
 	const fact = (title, value) => h('div', null, h('dt', null, title), h('dd', null, value));
 	const time = ms => (ms == null ? W.never : moment(ms));
 	const all = (row.rows ?? 0) + row.dead_rows;
-	const bloat = findings.filter(f => f.kind === 'bloat').reduce((sum, f) => sum + f.bytes, 0);
+	const bloat = findings.filter(f => f.kind === 'bloat' || f.kind === 'minor_bloat').reduce((sum, f) => sum + f.bytes, 0);
 	return h(
 		'dl',
 		{ class: 'figures' },
@@ -98,7 +98,7 @@ function tableDetails({ table: { indexes, findings }, costliest }) {
 				W.colon,
 				h('bdi', null, clean(row.object)),
 				' ',
-				h('small', null, dotted(W.upkeepDetail[row.kind](row.detail))),
+				h('small', null, dotted(W.upkeepDetail[row.kind](row.detail), W.recordedAt(moment(row.at)))),
 			),
 			h('b', null, size(row.bytes)),
 		);
@@ -147,7 +147,16 @@ function tableDetails({ table: { indexes, findings }, costliest }) {
 				),
 			W.noIndexes,
 		),
-		panel('mentions', W.mentions, costliest.rows, () => statementTable(costliest.rows, false), W.noneFinished),
+		panel(
+			'mentions',
+			W.mentions,
+			costliest.rows,
+			() => [
+				statementTable(costliest.rows, false),
+				h('p', { class: 'rows soft' }, dotted(W.shownOf(costliest.rows.length, costliest.count), W.onlyPlanned)),
+			],
+			W.onlyPlanned,
+		),
 	];
 }
 

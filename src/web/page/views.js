@@ -2,7 +2,7 @@
  * views.js: the choice of a view and of a database, the sortable table that views share, and the view of statements.
  */
 /* global h, W, now, feeds, parameter, navigate, addressWith, viewLink, refreshPeriods, rangeControls, statementText */
-/* global periodError, periodText, bar, clean, dotted, number, short, size, span */
+/* global periodError, periodText, bar, clean, dotted, lang, number, short, size, span */
 'use strict';
 
 /**
@@ -60,7 +60,7 @@ window.navigation = shown => {
 /** This sentence stands for all that needs a login. The page with the login is on another port of the same host. */
 window.loginNotice = () => {
 	const address =
-		now.login && `${now.login.tls ? 'https' : 'http'}://${location.hostname}:${now.login.port}/${location.search}`;
+		now.login && `${now.login.tls ? 'https' : 'http'}://${location.hostname}:${now.login.port}/${addressWith({ lang })}`;
 	return h(
 		'p',
 		{ key: 'login', id: 'login', class: 'soft' },

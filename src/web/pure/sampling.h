@@ -71,6 +71,12 @@ extern const HaSampling ha_sampling[HA_SAMPLE_COUNT];
 #define HA_SAMPLE_FIRST_PER_DATABASE HA_SAMPLE_TABLES
 #define HA_SAMPLING_TOP 20
 
+/* This is the place of the column "more" in HA_SAMPLE_RUNNING. */
+#define HA_RUNNING_MORE 10
+
+/* Only the view of its table shows a finding of this kind: bloat that is small, or uncertain. */
+#define HA_FINDING_MINOR_BLOAT "minor_bloat"
+
 #define HA_SAMPLING_QUERY_SIZE 8192
 
 /* Needs the rights of pg_monitor, and the search path pg_catalog. Waits for no lock on a user's table. */

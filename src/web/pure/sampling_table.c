@@ -172,22 +172,20 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	"haops.replication_lag WHERE standby IS NOT NULL GROUP BY 1", NULL},
 
 [HA_SAMPLE_DISK] = {"disk", 15, COLUMNS(
-	LABEL("place", "place"), LABEL("tablespace", "name"),
-	GAUGE("haops_disk_size_bytes", "total_bytes", "Size of the file system."),
-	GAUGE("haops_disk_free_bytes", "free_bytes", "Free space in the file system that the server can use.")),
-	"haops.disk_space ORDER BY used_percent DESC NULLS LAST", NULL},
+	LABEL("place", NULL), LABEL("tablespace", NULL),
+	GAUGE("haops_disk_size_bytes", NULL, "Size of the file system."),
+	GAUGE("haops_disk_free_bytes", NULL, "Free space in the file system that the server can use.")),
+	NULL, NULL},
 
 [HA_SAMPLE_ALERTS] = {"alerts", 5, COLUMNS(
 	LABEL("severity", "s"),
 	GAUGE("haops_alerts_firing", "count(a.rule)",
-		  "Firing alerts that are not suppressed. A standby counts the alerts that it has replayed.")),
+		  "Firing alerts that are not suppressed. A standby counts the alerts that it has replayed."),
+	PAGE("monitor", "current_setting('pg_haops.monitor')::boolean::int")),
 	"unnest('{critical,warning,info}'::text[]) s LEFT JOIN haops.alerts a"
 	" ON a.severity = s AND a.fired_at IS NOT NULL AND a.suppressed_by IS NULL GROUP BY s", NULL},
 
-/*
- * An alert stores its description only in pg_haops.language. Otherwise the Chinese is the rule's text if that has no
- * placeholders, or the text of the alert's last notification.
- */
+/* An extension that has not been updated yet lacks a Chinese column. */
 [HA_SAMPLE_ALERT_LIST] = {"alert_list", 5, COLUMNS(
 	PAGE("id", "alert_id"), PAGE("level", "severity"), PAGE("since", "extract(epoch FROM starts_at)"),
 	PAGE("rule", "rule"), PAGE("summary", "summary"), PAGE("description", "description"),
@@ -198,11 +196,7 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	WORDS("summary_zh",
 		  "SELECT to_jsonb(e) ->> 'summary_zh' FROM haops_internal.alert e WHERE e.alert_id = a.alert_id"),
 	WORDS("description_zh",
-		 "CASE WHEN current_setting('pg_haops.language') = 'zh' THEN a.description ELSE coalesce("
-		 "(SELECT coalesce(r.description_zh, r.description) FROM haops.alert_rule r"
-		 " WHERE r.name = a.rule AND coalesce(r.description_zh, r.description) !~ '[{}]'),"
-		 " (SELECT n.content #>> '{zh,description}' FROM haops.alert_notification n"
-		 " WHERE n.alert_id = a.alert_id ORDER BY n.transition DESC LIMIT 1)) END")),
+		  "SELECT to_jsonb(e) ->> 'description_zh' FROM haops_internal.alert e WHERE e.alert_id = a.alert_id")),
 	"haops.alerts a WHERE fired_at IS NOT NULL AND suppressed_by IS NULL"
 	" ORDER BY severity <> 'critical', severity <> 'warning', starts_at LIMIT 20", NULL},
 
@@ -224,25 +218,18 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	PAGE("state", NULL)),
 	NULL, NULL},
 
-/* What is over in a moment needs nobody. */
-[HA_SAMPLE_LOCK_TREE] = {"lock_tree", 5, COLUMNS(
-	PAGE("pid", "g.party"), PAGE("depth", "depth"), PAGE("blocked", "blocked"), PAGE("app", "a.application_name"),
-	PAGE("user", "pg_get_userbyid(a.usesysid)"), PAGE("on", "target || ', ' || mode"),
-	PAGE("on_public", "CASE WHEN lock_type IN ('object', 'advisory') THEN lock_type ELSE target END || ', ' || mode"),
-	PAGE("for", "extract(epoch FROM clock_timestamp() - coalesce(wait_start, a.xact_start))"),
-	PAGE("db", "SELECT datname FROM pg_database WHERE oid = a.datid")),
-	"(SELECT *, min(wait_start) OVER (PARTITION BY root) AS oldest,"
-	" row_number() OVER (PARTITION BY root ORDER BY position) AS place FROM haops_internal.lock_graph()) g"
-	" LEFT JOIN LATERAL (SELECT * FROM pg_stat_get_activity(greatest(g.party, 0)::int)) a ON true"
-	" WHERE place <= 8 AND (oldest < clock_timestamp() - interval '1 s'"
-	" OR root IN (SELECT pid FROM pg_stat_get_activity(NULL) WHERE xact_start < now() - interval '5 s'))"
-	" ORDER BY position LIMIT 24", NULL},
+/* inspect/server/history/lock_trees.h describes these rows. Times are milliseconds since 1970. */
+[HA_SAMPLE_LOCK_TREE] = {"lock_tree", 2, COLUMNS(
+	PAGE("pid", NULL), PAGE("depth", NULL), PAGE("blocked", NULL), PAGE("more", NULL), PAGE("app", NULL),
+	PAGE("user", NULL), PAGE("on", NULL), PAGE("on_public", NULL), PAGE("since", NULL), PAGE("db", NULL),
+	PAGE("idle_at", NULL), PAGE("statement", NULL), PAGE("query", NULL), PAGE("cancel", NULL)),
+	NULL, NULL},
 
-/* The recorder of the history makes these rows, too. Times are milliseconds since 1970. */
+/* The recorder of the history makes these rows, too. A last row without a session counts those left out. */
 [HA_SAMPLE_RUNNING] = {"running", 2, COLUMNS(
 	PAGE("pid", NULL), PAGE("db", NULL), PAGE("user", NULL), PAGE("app", NULL), PAGE("idle", NULL),
 	PAGE("transaction_at", NULL), PAGE("state_at", NULL), PAGE("statement", NULL), PAGE("query", NULL),
-	PAGE("cancel", NULL), PAGE("wait", NULL)),
+	PAGE("cancel", NULL), PAGE("more", NULL), PAGE("wait", NULL)),
 	NULL, NULL},
 
 [HA_SAMPLE_SIZE] = {"size", 60, COLUMNS(

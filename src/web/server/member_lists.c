@@ -31,26 +31,53 @@ share_disk(const HaSheet *sheet, StringInfo cells)
 	ha_list_share(&kind, ha_activity_own_name(), cells);
 }
 
+static void
+share_rows(HaSampleId id, uint32 column_count, const StringInfoData *cells)
+{
+	const char *columns[HA_LIST_COLUMNS_MAX + 1] = {NULL};
+
+	for (uint32 i = 0; i < column_count; i++)
+		columns[i] = ha_sampling[id].column[i].name;
+	ha_list_share(&(HaListKind){ha_sampling[id].name, columns, SESSIONS_MS}, ha_activity_own_name(), cells);
+}
+
+static void
+add_cells(StringInfo cells, const char *const *cell, uint32 count)
+{
+	for (uint32 i = 0; i < count; i++)
+		ha_list_add_cell(cells, cell[i]);
+}
+
+static void
+share_lock_trees(const HaSheet *sheet, StringInfo cells)
+{
+	for (HaSheetRow row = {0}; ha_sheet_next(sheet, &row);)
+		add_cells(cells, row.cell, sheet->columns);
+	share_rows(HA_SAMPLE_LOCK_TREE, sheet->columns, cells);
+}
+
 /* The wait of a running session changes all the time, and each change would be stored. It is the last column. */
 static void
-share_sessions(HaSampleId id, const HaSheet *sheet, StringInfo cells)
+share_sessions(const HaSheet *sheet, StringInfo cells)
 {
-	uint32 count = ha_sampling_columns(id) - (id == HA_SAMPLE_RUNNING);
-	const char *columns[HA_LIST_COLUMNS_MAX + 1] = {NULL};
+	uint32 count = sheet->columns - 1;
 	int64 before_ms = ha_clock_wall_us() / 1000 - SESSIONS_MS;
-	int rows = 0;
+	int64 old_count = 0;
 
-	for (uint32 i = 0; i < count; i++)
-		columns[i] = ha_sampling[id].column[i].name;
-	for (HaSheetRow row = {0}; ha_sheet_next(sheet, &row); rows++)
+	for (HaSheetRow row = {0}; ha_sheet_next(sheet, &row);)
 	{
-		if (id == HA_SAMPLE_RUNNING &&
-			(rows == SESSIONS_MAX || strtoi64(ha_sampling_cell(id, &row, "transaction_at"), NULL, 10) > before_ms))
+		if (strtoi64(ha_sampling_cell(HA_SAMPLE_RUNNING, &row, "transaction_at"), NULL, 10) > before_ms)
 			break;
-		for (uint32 i = 0; i < count; i++)
-			ha_list_add_cell(cells, row.cell[i]);
+		old_count += Max(strtoi64(row.cell[HA_RUNNING_MORE], NULL, 10), 1);
+		if (old_count <= SESSIONS_MAX)
+			add_cells(cells, row.cell, count);
 	}
-	ha_list_share(&(HaListKind){ha_sampling[id].name, columns, 2 * SESSIONS_MS}, ha_activity_own_name(), cells);
+	if (old_count > SESSIONS_MAX)
+		add_cells(cells,
+				  (const char *[HA_SHEET_COLUMNS_MAX]){
+					  [HA_RUNNING_MORE] = psprintf(INT64_FORMAT, old_count - SESSIONS_MAX)},
+				  count);
+	share_rows(HA_SAMPLE_RUNNING, count, cells);
 }
 
 void
@@ -64,7 +91,9 @@ ha_member_lists_share(HaSampleId id, const HaSheet *sheet)
 	initStringInfo(&cells);
 	if (id == HA_SAMPLE_DISK)
 		share_disk(sheet, &cells);
+	else if (id == HA_SAMPLE_LOCK_TREE)
+		share_lock_trees(sheet, &cells);
 	else
-		share_sessions(id, sheet, &cells);
+		share_sessions(sheet, &cells);
 	pfree(cells.data);
 }

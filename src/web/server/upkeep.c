@@ -22,6 +22,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/timeout.h"
+#include "web/pure/sampling.h"
 
 #define LIMIT_MS 5000  /* of one query; the jobs of the rules wait meanwhile */
 #define FIRST_SHARE 60 /* The first look comes after this part of the interval. */
@@ -37,8 +38,8 @@
 #define TABLES_SQL \
 	"SELECT n.nspname, t.relname, sum(total_bytes), sum(index_bytes), sum(coalesce(live_rows, rows_estimated))," \
 	" sum(dead_rows), sum(sequential_scans), round(1000 * extract(epoch FROM max(last_vacuum)))," \
-	" round(1000 * extract(epoch FROM max(last_analyze))), count(*) FILTER (WHERE relation <> t.oid)" \
-	" FROM haops.table_stats" JOIN_ROOT " GROUP BY 1, 2 ORDER BY 3 DESC, 1, 2 LIMIT 20000"
+	" round(1000 * extract(epoch FROM max(last_analyze))), count(*) FILTER (WHERE relation <> t.oid), t.oid" \
+	" FROM haops.table_stats" JOIN_ROOT " GROUP BY 1, 2, t.oid ORDER BY 3 DESC, 1, 2 LIMIT 20000"
 
 /* pg_get_indexdef() would wait for a lock on the table. An expression has no column. */
 #define INDEXES_SQL \
@@ -52,12 +53,17 @@
 	" WHERE n.nspname NOT IN ('haops', 'haops_internal') AND n.nspname !~ '^pg_' ORDER BY 4 DESC, 1, 2, 3 LIMIT 50000"
 
 #define FINDINGS_SQL \
-	"SELECT '%s', count(*) OVER (), format('%%I.%%I', f.schema, object), f.table, detail, coalesce(bytes, 0)," \
-	" n.nspname, t.relname FROM (%s) f (schema, object, \"table\", detail, bytes)" \
+	"SELECT kind, count(*) OVER (PARTITION BY kind), format('%%I.%%I', f.schema, object), f.table, detail," \
+	" coalesce(bytes, 0), n.nspname, t.relname FROM (%s) f (kind, schema, object, \"table\", detail, bytes)" \
 	" JOIN pg_namespace s ON s.nspname = f.schema" \
 	" JOIN (SELECT oid AS relation, relnamespace, relname FROM pg_class) c" \
 	" ON (c.relnamespace, c.relname) = (s.oid, coalesce(f.table::name, object))" JOIN_ROOT \
-	" WHERE f.schema NOT IN ('haops', 'haops_internal') ORDER BY 6 DESC LIMIT 100"
+	" WHERE f.schema NOT IN ('haops', 'haops_internal') ORDER BY 1, 6 DESC LIMIT 200"
+
+/* This changes when a relation of some size is rewritten, renamed or dropped, which outdates its findings. */
+#define FINGERPRINT_SQL \
+	"SELECT sum(hashtext(concat(oid, relfilenode, relnamespace, relname))) FROM pg_class" \
+	" WHERE relpages >= 128 AND relpersistence <> 't' AND oid >= 16384"
 
 #define COLUMNS(...) \
 	(const char *const[]) \
@@ -76,32 +82,34 @@ typedef enum Part
 static const HaListKind lists[PARTS] = {
 	{"tables",
 	 COLUMNS("schema", "table", "bytes", "index_bytes", "rows", "dead_rows", "scans", "vacuumed", "analyzed",
-			 "partitions")},
+			 "partitions", "oid")},
 	{"indexes", COLUMNS("schema", "table", "index", "bytes", "scans", "unique", "columns")},
 	{"findings", COLUMNS("kind", "count", "object", "table", "detail", "bytes", "of_schema", "of_table")},
 };
 
-/* Unused indexes come last, because their query also depends on pg_haops.database. */
-static const struct
-{
-	const char *name;
-	const char *query;
-} kinds[] = {
-	{"invalid",
-	 "SELECT schema, index, \"table\", state, bytes FROM haops_internal.invalid_indexes"
-	 " WHERE state NOT IN ('building', 'in progress')"},
-	{"bloat",
-	 "SELECT schema, \"table\", NULL, round(100.0 * sum(reclaimable_bytes) / sum(bytes)),"
-	 " sum(reclaimable_bytes)::bigint FROM haops_internal.bloat_by_part WHERE verdict = 'bloated' GROUP BY 1, 2"
-	 " HAVING sum(reclaimable_bytes) > (SELECT haops_internal.size_floor('bloat'))"},
-	{"redundant",
-	 "SELECT schema, index, \"table\", covered_by, bytes FROM haops_internal.redundant_indexes"
-	 " WHERE verdict = 'redundant' AND bytes > (SELECT haops_internal.size_floor('index'))"},
-	{"unused",
-	 "SELECT schema, index, \"table\", round(1000 * extract(epoch FROM counted_since)), bytes"
-	 " FROM haops_internal.unused_indexes"
-	 " WHERE verdict = 'unused' AND bytes > (SELECT haops_internal.size_floor('index')) AND index_relation NOT IN"
-	 " (SELECT index_relation FROM haops_internal.redundant_indexes WHERE verdict = 'redundant')"},
+/*
+ * The bloat of a partitioned table is that of its partitions, without the row that sums them up. Unused indexes come
+ * last, because their query also depends on pg_haops.database.
+ */
+static const char *const finding_queries[] = {
+	"SELECT 'invalid'::text, schema, index, \"table\", state, bytes FROM haops_internal.invalid_indexes"
+	" WHERE state NOT IN ('building', 'in progress')",
+
+	"SELECT CASE WHEN sure_bytes > (SELECT haops_internal.size_floor('bloat')) THEN 'bloat'"
+	" ELSE '" HA_FINDING_MINOR_BLOAT "' END, nspname, relname, NULL, round(100.0 * found_bytes / bytes), found_bytes"
+	" FROM (SELECT n.nspname, t.relname, sum(bytes) AS bytes,"
+	" sum(reclaimable_bytes) FILTER (WHERE verdict = 'bloated') AS sure_bytes,"
+	" sum(reclaimable_bytes) FILTER (WHERE verdict IN ('bloated', 'uncertain'))::bigint AS found_bytes"
+	" FROM haops_internal.bloat_by_part" JOIN_ROOT
+	" WHERE relation NOT IN (SELECT partrelid FROM pg_partitioned_table) GROUP BY 1, 2) b WHERE found_bytes > 0",
+
+	"SELECT 'redundant'::text, schema, index, \"table\", covered_by, bytes FROM haops_internal.redundant_indexes"
+	" WHERE verdict = 'redundant' AND bytes > (SELECT haops_internal.size_floor('index'))",
+
+	"SELECT 'unused'::text, schema, index, \"table\", round(1000 * extract(epoch FROM counted_since)), bytes"
+	" FROM haops_internal.unused_indexes"
+	" WHERE verdict = 'unused' AND bytes > (SELECT haops_internal.size_floor('index')) AND index_relation NOT IN"
+	" (SELECT index_relation FROM haops_internal.redundant_indexes WHERE verdict = 'redundant')",
 };
 
 /* Each target has this as its data. */
@@ -111,6 +119,7 @@ typedef struct Database
 	HaUs findings_due_us;
 	HaUs tables_due_us; /* The tables and indexes are not read again before this time. */
 	int64 written_rows;
+	int64 fingerprint; /* The findings are those of the relations that had this one. */
 } Database;
 
 static HaJobQueue queue = {.client = HA_JOB_UPKEEP, .function = "ha_upkeep_job", .includes_own = true};
@@ -166,23 +175,34 @@ try_query(const char *query, StringInfo cells)
 	return error;
 }
 
-/* The request says of each part whether it is wanted. The reply repeats that, with the part's error and its cells. */
+/*
+ * The request says of each part whether it is wanted, and has the last fingerprint. The reply has the present one, and
+ * for each part whether it was read, its error and its cells.
+ */
 void
 ha_upkeep_job(StringInfo request, StringInfo reply)
 {
-	const char *wanted = pq_getmsgbytes(request, PARTS);
+	bool wanted[PARTS];
+	int64 fingerprint;
 	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
 	StringInfo cells[PARTS] = {makeStringInfo(), makeStringInfo(), makeStringInfo()};
-	const char *queries[lengthof(kinds)];
+	StringInfo fingerprint_cell = makeStringInfo();
+	const char *queries[lengthof(finding_queries)];
 	const char *errors[PARTS] = {NULL};
 
-	for (size_t i = 0; i < lengthof(kinds); i++)
-		queries[i] = psprintf(FINDINGS_SQL, kinds[i].name, kinds[i].query);
+	for (Part part = 0; part < PARTS; part++)
+		wanted[part] = pq_getmsgbyte(request) != 0;
+	for (size_t i = 0; i < lengthof(queries); i++)
+		queries[i] = psprintf(FINDINGS_SQL, finding_queries[i]);
 	MemoryContextSwitchTo(caller);
 	if (ha_jobs_shmem->job.state != HA_DATABASE_INSTALLED)
 		ha_embedded_begin();
 	ha_rights_begin(InvalidOid, NULL);
-	for (size_t i = 0; wanted[FINDINGS] && errors[FINDINGS] == NULL && i < lengthof(kinds); i++)
+	(void) try_query(FINGERPRINT_SQL, fingerprint_cell);
+	fingerprint = strtoi64(fingerprint_cell->data, NULL, 10);
+	wanted[FINDINGS] |= fingerprint != pq_getmsgint64(request);
+	pq_sendint64(reply, fingerprint);
+	for (size_t i = 0; wanted[FINDINGS] && errors[FINDINGS] == NULL && i < lengthof(queries); i++)
 		errors[FINDINGS] = try_query(queries[i], cells[FINDINGS]);
 	for (int part = 0; part < PARTS; part++)
 	{
@@ -225,6 +245,8 @@ store_reply(HaJobTarget *target, StringInfo reply, bool failed)
 	Database *database = target->data;
 	HaUs rest_us = Min((HaUs) reply->len * list_length(queue.targets) * BYTE_US, HA_LIST_REST_MAX_MS * HA_US_PER_MS);
 
+	if (!failed)
+		database->fingerprint = pq_getmsgint64(reply);
 	for (Part part = 0; !failed && part < PARTS; part++)
 	{
 		bool was_wanted = pq_getmsgbyte(reply) != 0;
@@ -298,6 +320,7 @@ post_next(void)
 			request = makeStringInfo();
 			for (Part part = 0; part < PARTS; part++)
 				pq_sendbyte(request, part == FINDINGS ? wants_findings : wants_tables);
+			pq_sendint64(request, database->fingerprint);
 			ha_job_queue_post(&queue, target, request);
 			return;
 		}

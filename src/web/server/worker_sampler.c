@@ -44,8 +44,7 @@ typedef struct Sample
 	int failures;
 } Sample;
 
-void (*ha_sampler_load_callback)(HaSheet *sheet);
-void (*ha_sampler_running_callback)(HaSheet *sheet);
+HaSheetMaker ha_sampler_makers[HA_SAMPLE_COUNT] = {[HA_SAMPLE_WATCHED] = ha_database_sheets_watched};
 int (*ha_sampler_history_callback)(void);
 
 static Sample *samples; /* The worker allocates one for each HaSampleId. */
@@ -99,12 +98,8 @@ take(HaSampleId id)
 		note_failure();
 		return;
 	}
-	if (id == HA_SAMPLE_LOAD)
-		ha_sampler_load_callback(&sample->sheet);
-	else if (id == HA_SAMPLE_WATCHED)
-		ha_database_sheets_watched(&sample->sheet);
-	else if (id == HA_SAMPLE_RUNNING)
-		ha_sampler_running_callback(&sample->sheet);
+	if (ha_sampling[id].from == NULL)
+		ha_sampler_makers[id](&sample->sheet);
 	else
 		ha_sheet_query(id, HA_SAMPLING_TOP, &sample->plan, &sample->sheet);
 	if (ha_web_serves_page())

@@ -147,8 +147,9 @@ subtest plans => sub {
 	$app->do('CREATE TABLE parts (LIKE rental) PARTITION BY HASH (note);
 		CREATE TABLE parts_0 PARTITION OF parts FOR VALUES WITH (MODULUS 1, REMAINDER 0);
 		INSERT INTO parts SELECT g, md5(g::text) FROM generate_series(1, 30000) g; ANALYZE parts');
-	like(planned('SELECT min(note) FROM parts WHERE customer = 1', 'advice', 'true'), qr/^-- .*each partition/,
-		'a partitioned table gets advice in words');
+	like(planned('SELECT min(note) FROM parts WHERE customer = 1', 'advice', 'true'),
+		qr/^CREATE INDEX CONCURRENTLY \w+ ON public.parts_0 \(customer\)\n.*ON public.parts \(customer\)\z/s,
+		'a partitioned table gets the statements for its partitions');
 
 	$app->do('CREATE TABLE wide (id int PRIMARY KEY) PARTITION BY HASH (id)');
 	$app->do(join(';',

@@ -181,6 +181,7 @@ subtest 'a standby shows what runs on the leader, and how to cancel it' => sub {
 		'the leader knows the waits');
 	is($c->sql('n1', $waiter->{cancel}), 't', 'the command cancels the statement');
 	$shop->do('SELECT 1');
+	$shop->do('ROLLBACK; BEGIN');
 	is($c->sql('n1', $holder->{cancel}), '', 'and spares a session that has moved on');
 	$shop->do('ROLLBACK');
 };

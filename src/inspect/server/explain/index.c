@@ -6,6 +6,8 @@
  */
 #include "runtime/server/compat.h"
 
+#include "catalog/pg_inherits.h"
+#include "inspect/server/history/identity.h"
 #include "inspect/server/explain/parts.h"
 #include "inspect/server/emptied.h"
 #include "inspect/server/explain/wanted.h"
@@ -29,6 +31,7 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#define SCRIPTED_PARTITIONS_MAX 40
 #define SPARED_FACTOR 10 /* An index for a measured scan must leave at most this part of its rows. */
 #define NOTICEABLE_COST 250 /* as of reading the smallest table that counts as big */
 
@@ -180,6 +183,55 @@ is_unsafe(const char *name)
 	return *name != '\0';
 }
 
+/* An index that is created on the table itself would block its writes. */
+static const char *
+statements_for_partitions(const HaWanted *wanted, const char *table)
+{
+	return psprintf("SELECT concat('CREATE INDEX CONCURRENTLY ON ', relid, %s) AS run_each FROM pg_partition_tree(%s) "
+					"WHERE isleaf",
+					quote_literal_cstr(psprintf(" (%s)", columns_of(wanted))), quote_literal_cstr(table));
+}
+
+static HaWanted
+wanted_in(const HaWanted *wanted, Oid relation)
+{
+	HaWanted other = *wanted;
+
+	other.relation = relation;
+	for (int i = 0; i < wanted->equal_count; i++)
+		other.equal[i] = get_attnum(relation, get_attname(wanted->relation, wanted->equal[i], false));
+	for (int i = 0; i < wanted->sorted_count; i++)
+		other.sorted[i] = get_attnum(relation, get_attname(wanted->relation, wanted->sorted[i], false));
+	return other;
+}
+
+/* The index of the table itself comes last. It only adopts those of the partitions, and serves future ones. */
+static char *
+script_for_partitions(const HaWanted *wanted, const char *table)
+{
+	Oid root = ha_identity_root(wanted->relation);
+	List *partitions = find_all_inheritors(root, NoLock, NULL);
+	HaWanted of_root = wanted_in(wanted, root);
+	StringInfo script = makeStringInfo();
+	ListCell *cell;
+
+	if (list_length(partitions) > SCRIPTED_PARTITIONS_MAX)
+		return pstrdup(statements_for_partitions(wanted, table));
+	foreach (cell, partitions)
+	{
+		HaWanted own = wanted_in(wanted, lfirst_oid(cell));
+
+		if (get_rel_relkind(own.relation) == RELKIND_FOREIGN_TABLE || is_unsafe(ha_explain_name(own.relation)))
+			return NULL;
+		if (get_rel_relkind(own.relation) == RELKIND_RELATION && !ha_explain_index_exists(&own))
+			appendStringInfo(script, "CREATE INDEX CONCURRENTLY %s ON %s (%s)\n", name_of(&own),
+							 ha_explain_name(own.relation), columns_of(&own));
+	}
+	appendStringInfo(script, "SET lock_timeout = '1s'\nCREATE INDEX %s ON %s (%s)", name_of(&of_root), table,
+					 columns_of(&of_root));
+	return script->data;
+}
+
 static void
 advise(HaFinding *finding, const HaWanted *wanted)
 {
@@ -203,10 +255,14 @@ advise(HaFinding *finding, const HaWanted *wanted)
 								   "an index on (%s) CONCURRENTLY when the table is filled",
 								   columns);
 	else if (wanted->partition)
+	{
+		if (ha_wanted_takes_all(wanted))
+			finding->script = script_for_partitions(wanted, finding->object);
 		finding->advice =
 			psprintf("create an index on (%s) CONCURRENTLY on each partition: creating it on the parent table "
 					 "would block writes",
 					 columns);
+	}
 	else if (!ha_wanted_takes_all(wanted))
 		finding->advice = psprintf("the index would reject values larger than 2 kB; if there will never be any, run "
 								   "CREATE INDEX CONCURRENTLY ON %s (%s)",
@@ -259,15 +315,6 @@ ha_explain_index(Scan *scan, Oid relation, double rows, bool limited, bool joine
 	return finding_of(wanted, rows_found(&wanted, rows), cost_by_scan(&wanted));
 }
 
-/* An index that is created on the table itself would block its writes. */
-static const char *
-statements_for_partitions(const HaWanted *wanted, const char *table)
-{
-	return psprintf("SELECT concat('CREATE INDEX CONCURRENTLY ON ', relid, %s) AS run_each FROM pg_partition_tree(%s) "
-					"WHERE isleaf",
-					quote_literal_cstr(psprintf(" (%s)", columns_of(wanted))), quote_literal_cstr(table));
-}
-
 const char *
 ha_explain_index_for_measured(const HaWanted *wanted, double read, double kept)
 {
@@ -275,9 +322,9 @@ ha_explain_index_for_measured(const HaWanted *wanted, double read, double kept)
 
 	if (SPARED_FACTOR * rows_found(wanted, kept) > read || ha_explain_index_exists(wanted))
 		return NULL;
-	if (wanted->partition && !is_unsafe(finding.object) && !is_unsafe(columns_of(wanted)))
-		return statements_for_partitions(wanted, finding.object);
 	advise(&finding, wanted);
+	if (finding.script != NULL)
+		return statements_for_partitions(wanted, finding.object);
 	return finding.statement;
 }
 

@@ -156,6 +156,7 @@ typedef struct HaFinding
 	char *figure;
 	char *advice;
 	char *statement;	/* NULL: none that helps for certain */
+	char *script;		/* For a partitioned table, these lines are the statements. */
 	char *hypothetical; /* the index of the statement, as HypoPG wants it; else NULL */
 	Oid relation;		/* of that index */
 	int more;			/* others of the same kind, on other partitions for example */

@@ -133,8 +133,8 @@ describe_session(const PgBackendStatus *status, const char **label)
 		label[HA_LOCK_STATE] = status->st_state == STATE_IDLE ? "idle" : "active";
 }
 
-static void
-describe_prepared(TransactionId xid, const char **label)
+void
+ha_blockers_describe_prepared(TransactionId xid, const char **label)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	char *query = psprintf("SELECT dbid, ownerid, gid FROM pg_prepared_xact() WHERE transaction = '%u'", xid);
@@ -178,7 +178,7 @@ add_blocker(const Sample *sample, const HaLockWait *cause)
 	if (status != NULL)
 		describe_session(status, entry.row.label);
 	else
-		describe_prepared(proc->xid, entry.row.label);
+		ha_blockers_describe_prepared(proc->xid, entry.row.label);
 	entry.context = AllocSetContextCreate(TopMemoryContext, "pg_haops blocker", ALLOCSET_SMALL_SIZES);
 	keep_labels(entry.context, &entry.row, HA_LABEL_DATABASE, HA_LOCK_DATABASE_OID);
 	entry.row.id = (int64) (hash_bytes_extended((unsigned char *) id, sizeof(id), 0) >> 1);
@@ -364,6 +364,17 @@ ha_blockers_sample(const HaBackends *backends, int64 now_ms, int seconds)
 	if (changed || current.count > 0)
 		ha_box_write(&ha_recorder_shmem->blockings_box, ha_recorder_shmem->blockings, &current, sizeof(current));
 	pg_atomic_write_u64(&ha_recorder_shmem->sampled_us, (uint64) ha_clock_boot_us());
+}
+
+int64
+ha_blockers_first_ms(int proc)
+{
+	for (int i = 0; i < blocker_count; i++)
+	{
+		if (blockers[i]->lock.blocker == proc && !blockers[i]->released)
+			return blockers[i]->summary.first_ms;
+	}
+	return 0;
 }
 
 void

@@ -12,6 +12,12 @@
 /* After ha_recorder_sessions(), in its transaction. */
 extern void ha_blockers_sample(const HaBackends *backends, int64 now_ms, int seconds);
 
+/* This function returns when the process has begun to block others, or 0 if no sample has seen that. */
+extern int64 ha_blockers_first_ms(int proc);
+
+/* This function sets the database, the user, the state and the name among the labels of a row of locks. */
+extern void ha_blockers_describe_prepared(TransactionId xid, const char **label);
+
 /* Stores the waits since the last call. Unless `all`, those whose table has no name yet are kept for the next. */
 extern void ha_blockers_flush(int64 now_ms, bool all);
 

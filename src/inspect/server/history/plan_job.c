@@ -77,7 +77,7 @@ write_reply(StringInfo message, const HaPlanReply *reply)
 	pq_sendint64(message, reply->analyzed_ms);
 	write_lines(message, reply->text, PLAN_BYTES);
 	write_lines(message, reply->steps, OTHER_BYTES);
-	write_lines(message, reply->advice, OTHER_BYTES);
+	write_lines(message, reply->advice, PLAN_BYTES);
 	write_lines(message, reply->note, OTHER_BYTES);
 	write_lines(message, reply->tables, OTHER_BYTES);
 }
@@ -120,7 +120,7 @@ describe(HaPlans *plans, void *arg)
 		ha_explain_print(plans, &description->text);
 }
 
-/* An index that takes more than one statement, as on a partitioned table, is described in a comment. */
+/* Each line is a statement, or a comment on an index that has none. */
 static const char *
 missing_indexes(const HaStatement *statement)
 {
@@ -133,7 +133,9 @@ missing_indexes(const HaStatement *statement)
 		const HaFinding *finding = list_nth(findings, i);
 		const char *line = finding->statement != NULL ? finding->statement : psprintf("-- %s", finding->advice);
 
-		if (strcmp(finding->finding, "missing index") == 0 && strchr(line, '\n') == NULL)
+		if (finding->script != NULL && !finding->if_uneven)
+			appendStringInfo(lines, "%s%s", lines->len > 0 ? "\n" : "", finding->script);
+		else if (strcmp(finding->finding, "missing index") == 0 && strchr(line, '\n') == NULL)
 			appendStringInfo(lines, "%s%s", lines->len > 0 ? "\n" : "", line);
 	}
 	return lines->data;

@@ -58,6 +58,14 @@ static void
 flush_at_exit(int code, Datum arg)
 {
 	flush_sessions(true);
+
+	/* The calls since the last sample of statements are lost, which the page shows as a gap. */
+	if (!ha_statements_are_counted() || last_ms[HA_DUTY_STATEMENTS] == 0 || sampled_ms == 0)
+		return;
+	ha_recorder_row(HA_ACTIVITY_LOAD,
+					&(HaActivityRow){.value = {[HA_LOAD_UNTIL_MS] = sampled_ms + 1,
+											   [HA_LOAD_RESET_MS] = last_ms[HA_DUTY_STATEMENTS]}});
+	ha_recorder_flush(HA_ACTIVITY_LOAD, sampled_ms, sampled_ms + 1);
 }
 
 static void
@@ -76,6 +84,7 @@ sample_sessions(int64 now_ms)
 	seconds = (int) ((now_ms - sampled_ms) / 1000);
 	sampled_ms = now_ms;
 	backends = ha_recorder_sessions(now_ms, seconds);
+	ha_recorder_transactions(seconds * INT64CONST(1000));
 	ha_blockers_sample(&backends, now_ms, seconds);
 	ha_connections_sample(&backends, seconds);
 	ha_inbox_rows_collect(now_ms);
@@ -129,7 +138,6 @@ finish_interval(int64 now_ms)
 	if (now_ms / flush_ms != interval_ms / flush_ms)
 	{
 		ha_monitor_begin();
-		ha_recorder_transactions(now_ms - interval_ms);
 		flush_sessions(false);
 	}
 }

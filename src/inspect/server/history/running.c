@@ -35,13 +35,46 @@ is_idle(const PgBackendStatus *status)
 	return status->st_state == STATE_IDLEINTRANSACTION || status->st_state == STATE_IDLEINTRANSACTION_ABORTED;
 }
 
-/* The start of the statement is part of the condition, so the command spares whatever the session does later. */
-static char *
-cancel_command(const PgBackendStatus *status)
+/* Each condition has a time, so the command spares what the session does later, and any later session with its pid. */
+char *
+ha_running_command(const PgBackendStatus *session, HaRunningEnd end)
 {
-	return psprintf("SELECT pg_%s_backend(pid) FROM pg_stat_activity WHERE pid = %d AND query_start = '%s';",
-					is_idle(status) ? "terminate" : "cancel", status->st_procpid,
-					timestamptz_to_str(status->st_activity_start_timestamp));
+	const char *function = "terminate";
+	const char *condition;
+
+	if (end == HA_END_STATEMENT)
+	{
+		function = "cancel";
+		condition = psprintf("query_start = '%s'", timestamptz_to_str(session->st_activity_start_timestamp));
+	}
+	else if (end == HA_END_ADVISORY_LOCK)
+		condition = psprintf("backend_start = '%s' AND pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory')",
+							 timestamptz_to_str(session->st_proc_start_timestamp));
+	else if (session->st_xact_start_timestamp != 0)
+		condition = psprintf("xact_start = '%s'", timestamptz_to_str(session->st_xact_start_timestamp));
+	else
+		condition = psprintf("state_change = '%s'", timestamptz_to_str(session->st_state_start_timestamp));
+	return psprintf("SELECT pg_%s_backend(pid) FROM pg_stat_activity WHERE pid = %d AND %s;", function,
+					session->st_procpid, condition);
+}
+
+char *
+ha_running_query(const PgBackendStatus *session)
+{
+	char *query = ha_recorder_session_query(session);
+
+	ha_abridge(query, STATEMENT_BYTES);
+	return query;
+}
+
+char *
+ha_running_statement_id(const PgBackendStatus *session)
+{
+	int64 id = ha_variants_id_of_session(session);
+
+	if (id == 0)
+		return NULL;
+	return psprintf(INT64_FORMAT, id);
 }
 
 static void
@@ -49,18 +82,18 @@ add_session(HaSheet *sheet, const PgBackendStatus *status)
 {
 	const volatile PGPROC *proc = BackendPidGetProc(status->st_procpid);
 	uint32 event = proc != NULL && !is_idle(status) ? proc->wait_event_info : 0;
-	char *query = ha_recorder_session_query(status);
-	int64 id = (int64) status->st_query_id;
+	HaRunningEnd end = HA_END_STATEMENT;
 
-	ha_abridge(query, STATEMENT_BYTES);
+	if (is_idle(status))
+		end = HA_END_TRANSACTION;
 	ha_sheet_add(sheet,
 				 (const char *const[]){psprintf("%d", status->st_procpid), ha_recorder_database(status->st_databaseid),
 									   ha_recorder_user(status->st_userid, status->st_databaseid),
 									   ha_backend_application(status), is_idle(status) ? "t" : "",
 									   psprintf(INT64_FORMAT, ha_unix_ms(start_of(status))),
 									   psprintf(INT64_FORMAT, ha_unix_ms(status->st_state_start_timestamp)),
-									   id != 0 ? psprintf(INT64_FORMAT, ha_variants_id(id)) : NULL, query,
-									   cancel_command(status),
+									   ha_running_statement_id(status), ha_running_query(status),
+									   ha_running_command(status, end), NULL,
 									   event != 0 ? psprintf("%s: %s", pgstat_get_wait_event_type(event),
 															 pgstat_get_wait_event(event)) :
 													NULL});
@@ -86,5 +119,9 @@ ha_running_sheet(HaSheet *sheet)
 	list_sort(sessions, oldest_first);
 	for (int i = 0; i < Min(list_length(sessions), SHOWN); i++)
 		add_session(sheet, list_nth(sessions, i));
+	if (list_length(sessions) > SHOWN)
+		ha_sheet_add(sheet,
+					 (const char *[HA_SHEET_COLUMNS_MAX]){
+						 [HA_RUNNING_MORE] = psprintf("%d", list_length(sessions) - SHOWN)});
 	pgstat_clear_backend_activity_snapshot();
 }

@@ -63,6 +63,13 @@ ha_backend_is_ours(const PgBackendStatus *status)
 	return ha_session_is_ours(ha_backend_application(status), status->st_userid);
 }
 
+bool
+ha_event_is_blocked(uint32 event)
+{
+	return WAIT_CLASS(event) == PG_WAIT_LOCK || event == WAIT_EVENT_SAFE_SNAPSHOT ||
+		event == WAIT_EVENT_RECOVERY_CONFLICT_SNAPSHOT;
+}
+
 static bool
 is_active(const PgBackendStatus *status, uint32 event)
 {
@@ -87,15 +94,16 @@ load_of(uint32 event)
 	return WAIT_CLASS(event) == PG_WAIT_LOCK ? HA_LOAD_LOCK : HA_LOAD_OTHER;
 }
 
-/* A statement has no query id without pg_stat_statements, or while its parser waits for a lock. */
+/* A statement has no query id without pg_stat_statements, or while the parser of its first call waits for a lock. */
 static void
 record_session(const PgBackendStatus *status, uint32 event, int64 now_ms, int seconds)
 {
 	Oid database = status->st_databaseid;
-	HaActivityRow row = {.id = ha_variants_id((int64) status->st_query_id)};
+	HaActivityRow row = {.id = ha_variants_id_of_session(status)};
 	int64 running_ms = now_ms - ha_unix_ms(status->st_activity_start_timestamp);
 	bool costly = running_ms > 1000;
 
+	row.value[HA_SESSION_NO_QUERY_ID] = row.id == 0;
 	if (row.id == 0 || ha_recorder_wants_text(row.id, HA_TEXT_FROM_SESSION, costly))
 	{
 		char *query = ha_recorder_session_query(status);
@@ -116,7 +124,6 @@ record_session(const PgBackendStatus *status, uint32 event, int64 now_ms, int se
 	row.label[HA_SESSION_WAIT_TYPE] = event != 0 ? pgstat_get_wait_event_type(event) : "CPU";
 	row.label[HA_SESSION_WAIT_EVENT] = event != 0 ? pgstat_get_wait_event(event) : "CPU";
 	row.value[HA_SESSION_SECONDS] = seconds;
-	row.value[HA_SESSION_NO_QUERY_ID] = status->st_query_id == 0;
 	ha_recorder_row(HA_ACTIVITY_SESSIONS, &row);
 }
 
@@ -142,8 +149,7 @@ sample(int64 now_ms, int seconds, HaActivityRow *load)
 
 		if (status == NULL)
 			continue;
-		backends.any_blocked |= WAIT_CLASS(event) == PG_WAIT_LOCK || event == WAIT_EVENT_SAFE_SNAPSHOT ||
-			event == WAIT_EVENT_RECOVERY_CONFLICT_SNAPSHOT;
+		backends.any_blocked |= ha_event_is_blocked(event);
 		load->value[HA_LOAD_CONNECTIONS] += status->st_backendType == B_BACKEND;
 		load->value[HA_LOAD_CHECKPOINT_SYNC] += status->st_backendType == B_CHECKPOINTER &&
 			event == WAIT_EVENT_DATA_FILE_SYNC;

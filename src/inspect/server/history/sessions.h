@@ -32,4 +32,7 @@ extern const char *ha_backend_application(const PgBackendStatus *status);
 extern bool ha_backend_is_ours(const PgBackendStatus *status);
 extern bool ha_session_is_ours(const char *application, Oid user);
 
+/* Does a process with this wait event wait for another one to release something? */
+extern bool ha_event_is_blocked(uint32 event);
+
 #endif

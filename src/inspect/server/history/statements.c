@@ -111,6 +111,7 @@ record_text(const Datum *column, void *arg)
 
 	if (query == NULL)
 		return;
+	ha_variants_learn_text(key.id, key.database, query);
 	if (wants_text(entry))
 		ha_recorder_text(ha_variants_id(key.id), HA_TEXT_FROM_STATEMENTS,
 						 ha_recorder_query(query, key.database, HA_REDACT_NORMALIZED), variants);

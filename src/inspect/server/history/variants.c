@@ -4,6 +4,8 @@
 #include "runtime/server/compat.h"
 
 #include "inspect/server/history/variants.h"
+#include "inspect/server/history/writer.h"
+#include "common/clock.h"
 
 #include "access/xact.h"
 #include "activity/pure/variant.h"
@@ -89,4 +91,63 @@ ha_variants_learn(int64 query_id, Oid database, const char *text)
 		recall_choices();
 	(void) choose(query_id, choose(hash, query_id));
 	return hash;
+}
+
+/* ---- Statements by their texts ---- */
+
+#define SHAPES_MAX 20000
+
+typedef struct Shape
+{
+	uint64 hash;
+	int64 id; /* This is 0 if several statements have the shape. */
+	int64 day;
+} Shape;
+
+static HTAB *shapes;
+
+static uint64
+shape_of(const char *text, Oid database)
+{
+	char redacted[HA_RECORDER_TEXT_BYTES + 1];
+
+	(void) ha_redact(text, HA_REDACT_ANALYZED, redacted, sizeof(redacted));
+	return ha_variant_shape(redacted, database);
+}
+
+/* Texts are learned anew each day, so a table that was created again makes its statements ambiguous only until then. */
+void
+ha_variants_learn_text(int64 query_id, Oid database, const char *text)
+{
+	HASHCTL control = {.keysize = sizeof(uint64), .entrysize = sizeof(Shape)};
+	Shape learned = {shape_of(text, database), ha_variants_id(query_id), ha_clock_wall_us() / 1000 / HA_DAY_MS};
+	Shape *shape;
+	bool found;
+
+	if (shapes != NULL && hash_get_num_entries(shapes) >= SHAPES_MAX)
+	{
+		hash_destroy(shapes);
+		shapes = NULL;
+	}
+	if (shapes == NULL)
+		shapes = hash_create("pg_haops shapes of statements", 256, &control, HASH_ELEM | HASH_BLOBS);
+	shape = hash_search(shapes, &learned.hash, HASH_ENTER, &found);
+	if (found && shape->day == learned.day && shape->id != learned.id)
+		learned.id = 0;
+	*shape = learned;
+}
+
+int64
+ha_variants_id_of_session(const PgBackendStatus *session)
+{
+	const Shape *shape;
+	uint64 hash;
+
+	if (session->st_query_id != 0 || shapes == NULL)
+		return ha_variants_id((int64) session->st_query_id);
+	hash = shape_of(session->st_activity_raw, session->st_databaseid);
+	shape = hash_search(shapes, &hash, HASH_FIND, NULL);
+	if (shape == NULL)
+		return 0;
+	return shape->id;
 }

@@ -16,73 +16,6 @@ HA_SQL_FUNCTION(ha_api_lock_graph);
 
 #define DRAWING_SIZE 256 /* bytes; what is deeper is cut off on the left */
 
-/* The nodes: all waits, then those who hold others up and wait for nothing themselves. */
-typedef struct Graph
-{
-	HaLockWaits *waits;
-	int count;
-	HaWaitNode *node;
-	int *proc;	  /* of each node */
-	int *node_of; /* by process: the node that stands for its group, -1 = none */
-} Graph;
-
-static int
-compare_waits(const void *a, const void *b)
-{
-	const HaLockWait *x = a;
-	const HaLockWait *y = b;
-
-	if (x->since != y->since)
-		return x->since < y->since ? -1 : 1;
-	return x->proc < y->proc ? -1 : x->proc > y->proc;
-}
-
-static int
-node_for(Graph *graph, int blocker)
-{
-	if (blocker < 0)
-		return -1;
-	if (graph->node_of[blocker] < 0)
-	{
-		graph->node[graph->count].blocker = -1;
-		graph->proc[graph->count] = blocker;
-		graph->node_of[blocker] = graph->count++;
-	}
-	return graph->node_of[blocker];
-}
-
-static Graph *
-build(void)
-{
-	Graph *graph = palloc(sizeof(Graph));
-	HaLockWaits *waits = ha_locks_collect();
-	int most = waits->count * 2;
-
-	qsort(waits->wait, waits->count, sizeof(HaLockWait), compare_waits);
-	graph->waits = waits;
-	graph->count = waits->count;
-	graph->node = palloc((most + 1) * sizeof(HaWaitNode));
-	graph->proc = palloc((most + 1) * sizeof(int));
-	graph->node_of = palloc(waits->proc_count * sizeof(int));
-	memset(graph->node_of, 0xFF, waits->proc_count * sizeof(int));
-	for (int i = waits->count; --i >= 0;)
-	{
-		int proc = waits->wait[i].proc;
-
-		graph->proc[i] = proc;
-		graph->node_of[waits->proc[proc].leader] = i;
-	}
-	for (int i = 0; i < waits->count; i++) /* the leader's own wait counts before its workers' */
-		if (waits->proc[waits->wait[i].proc].leader == waits->wait[i].proc)
-			graph->node_of[waits->wait[i].proc] = i;
-	for (int i = 0; i < waits->count; i++)
-		graph->node[i].blocker = node_for(graph, waits->wait[i].blocker);
-	ha_waits_resolve(graph->node, graph->count);
-	return graph;
-}
-
-/* ---- Rows ---- */
-
 /* A session's pid, or the transaction of a prepared one with a minus: what names it in lock_parties() too. */
 static void
 add_party(HaRow *row, const HaLockWaits *waits, int proc)
@@ -109,7 +42,7 @@ add_what(HaRow *row, const HaLockWait *wait)
 }
 
 static void
-put_node(FunctionCallInfo fcinfo, const Graph *graph, int at, int position)
+put_node(FunctionCallInfo fcinfo, const HaLockGraph *graph, int at, int position)
 {
 	const HaLockWaits *waits = graph->waits;
 	const HaWaitNode *node = &graph->node[at];
@@ -149,7 +82,7 @@ put_node(FunctionCallInfo fcinfo, const Graph *graph, int at, int position)
 Datum
 ha_api_lock_graph(PG_FUNCTION_ARGS)
 {
-	Graph *graph = build();
+	HaLockGraph *graph = ha_locks_graph();
 	int position = 0;
 
 	InitMaterializedSRF(fcinfo, 0);

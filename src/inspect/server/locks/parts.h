@@ -11,6 +11,7 @@
 #include "runtime/server/compat.h"
 
 #include "datatype/timestamp.h"
+#include "inspect/pure/waits.h"
 #include "storage/lock.h"
 
 /* Processes are indexes in ProcGlobal->allProcs, which no other process changes; -1 = none. */
@@ -62,6 +63,19 @@ typedef struct HaLockWaits
  * holders.
  */
 extern HaLockWaits *ha_locks_collect(void);
+
+/* The nodes: all waits, then those who hold others up and wait for nothing themselves. */
+typedef struct HaLockGraph
+{
+	HaLockWaits *waits;
+	int count;
+	HaWaitNode *node;
+	int *proc;	  /* of each node */
+	int *node_of; /* by process: the node that stands for its group, -1 = none */
+} HaLockGraph;
+
+/* This function reads all waits, and puts the oldest first. */
+extern HaLockGraph *ha_locks_graph(void);
 
 /* Does the process hold the lock in one of these modes? */
 extern bool ha_locks_is_held(int proc, const LOCKTAG *tag, LOCKMASK modes);
