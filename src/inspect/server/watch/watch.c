@@ -11,6 +11,7 @@
 #include "common/clock.h"
 #include "common/hashfn.h"
 #include "executor/executor.h"
+#include "executor/instrument.h"
 #include "inspect/server/watch/board.h"
 #include "inspect/server/watch/steps.h"
 #include "runtime/server/hook.h"
