@@ -189,7 +189,7 @@ subtest 'a standby shows what runs on the leader, and how to cancel it' => sub {
 subtest 'a later member, and a node that was down' => sub {
 	page($c, "word\n", 'bob');
 	$c->join_node('n3');
-	page($c, '');
+	$c->until_true(sub { page($c, ''); $url{n3} }, 'the command lists n3 as answering');
 	ok($c->until_true(sub { get('n3', '/now.json', 'bob:word')->{success} }, 'n3 serves'),
 		'a new member has the logins');
 	$c->stop('n2');
