@@ -169,7 +169,7 @@ extern HaWord ha_word_number(double value);
 extern HaWord ha_word_percent(double share);
 extern HaWord ha_word_statement(int64_t id);
 
-/* A name that is empty becomes a dash. */
+/* An empty name becomes NULL, for which a sentence has "(unnamed)" in its language. */
 extern const char *ha_word_name(const char *name);
 
 /* A sentence that does not fit is left out. */

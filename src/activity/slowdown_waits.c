@@ -51,7 +51,7 @@ say_blocker(HaSearch *search, const HaWaitFacts *facts, HaSlowdown *slowdown)
 {
 	HaActivityQuery query = of_period(search, HA_ACTIVITY_LOCKS);
 	const char *event = ha_word_name(facts->event);
-	bool is_for_rows = strcmp(event, "transactionid") == 0 || strcmp(event, "tuple") == 0;
+	bool is_for_rows = event != NULL && (strcmp(event, "transactionid") == 0 || strcmp(event, "tuple") == 0);
 	HaActivityRow row;
 
 	query.ignore_id = true;

@@ -43,27 +43,33 @@ const char *
 ha_word_name(const char *name)
 {
 	if (name == NULL || name[0] == '\0')
-		return "-";
+		return NULL;
 	return name;
 }
 
 static void
-say_in(char *bytes, size_t size, const char *separator, const char *pattern, const char *const *argument)
+say_in(char *bytes, size_t size, HaLanguage language, const char *pattern, const char *const *argument)
 {
+	static const char *const separator[] = {[HA_LANGUAGE_EN] = " ", [HA_LANGUAGE_ZH] = ""};
+	static const char *const no_name[] = {[HA_LANGUAGE_EN] = "(unnamed)", [HA_LANGUAGE_ZH] = "（未命名）"};
 	size_t used = strlen(bytes);
 	HaText text = ha_text(bytes + used, size - used);
 
 	if (used > 0)
-		ha_text_add(&text, separator);
+		ha_text_add(&text, separator[language]);
 	while (*pattern != '\0')
 	{
 		size_t length = strcspn(pattern, "%");
+		const char *word;
 
 		ha_text_add_foreign(&text, pattern, length);
 		pattern += length;
 		if (*pattern != '%' || argument == NULL)
 			break;
-		ha_text_add_foreign(&text, argument[pattern[1] - '1'], strlen(argument[pattern[1] - '1']));
+		word = argument[pattern[1] - '1'];
+		if (word == NULL)
+			word = no_name[language];
+		ha_text_add_foreign(&text, word, strlen(word));
 		pattern += strlen("%1");
 	}
 	if (text.cut)
@@ -73,15 +79,15 @@ say_in(char *bytes, size_t size, const char *separator, const char *pattern, con
 void
 ha_say(HaCause *cause, const char *english, const char *chinese, const char *const *argument)
 {
-	say_in(cause->words[HA_LANGUAGE_EN], HA_CAUSE_SIZE, " ", english, argument);
-	say_in(cause->words[HA_LANGUAGE_ZH], HA_CAUSE_SIZE, "", chinese, argument);
+	say_in(cause->words[HA_LANGUAGE_EN], HA_CAUSE_SIZE, HA_LANGUAGE_EN, english, argument);
+	say_in(cause->words[HA_LANGUAGE_ZH], HA_CAUSE_SIZE, HA_LANGUAGE_ZH, chinese, argument);
 }
 
 void
 ha_say_what(HaSlowdown *slowdown, const char *english, const char *chinese, const char *const *argument)
 {
-	say_in(slowdown->what[HA_LANGUAGE_EN], sizeof(slowdown->what[0]), "", english, argument);
-	say_in(slowdown->what[HA_LANGUAGE_ZH], sizeof(slowdown->what[0]), "", chinese, argument);
+	say_in(slowdown->what[HA_LANGUAGE_EN], sizeof(slowdown->what[0]), HA_LANGUAGE_EN, english, argument);
+	say_in(slowdown->what[HA_LANGUAGE_ZH], sizeof(slowdown->what[0]), HA_LANGUAGE_ZH, chinese, argument);
 }
 
 void
