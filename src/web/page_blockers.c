@@ -156,14 +156,18 @@ of_waiter(const HaPageReading *reading, const HaActivityRow *row)
 					 ha_page_reading_text(reading, row->label[HA_LOCK_WAITER_QUERY]));
 }
 
+/* This returns the description of the blocker, with its waiters added. */
 static json_t *
-waiters(const HaPageReading *reading, const Part *blocker)
+with_waiters(const HaPageReading *reading, const Part *blocker, json_t *description)
 {
 	HaActivityTable *table = ha_activity_table_new(HA_ACTIVITY_LOCKS);
 	json_t *list = json_array();
 
 	if (table == NULL)
-		return list;
+	{
+		ha_page_set_list(description, "waiters", list, 0);
+		return description;
+	}
 	for (const Part *part = blocker; part < blocker + blocker->parts; part++)
 	{
 		HaActivityRow row = ha_activity_table_row(reading->result.table, part->row);
@@ -182,8 +186,9 @@ waiters(const HaPageReading *reading, const Part *blocker)
 
 		json_array_append_new(list, of_waiter(reading, &row));
 	}
+	ha_page_set_list(description, "waiters", list, ha_activity_table_count(table));
 	ha_activity_table_free(table);
-	return list;
+	return description;
 }
 
 /* The session is the one that caused the longest waits. */
@@ -193,7 +198,7 @@ of_blocker(const HaPageReading *reading, const Part *blocker)
 	HaActivityRow row = ha_activity_table_row(reading->result.table, blocker->row);
 	const char *target = target_of(reading, &row);
 
-	return json_pack("{so sI sI sI sI sI sI sI so so so so so so so so so so so so}", "id",
+	return json_pack("{so sI sI sI sI sI sI sI so so so so so so so so so so so}", "id",
 					 json_sprintf("%lld", (long long) row.id), "pid", (json_int_t) row.value[HA_LOCK_PID], "count",
 					 (json_int_t) blocker->transactions, "from", (json_int_t) blocker->first_ms, "to",
 					 (json_int_t) blocker->last_ms, "held_up", (json_int_t) blocker->peak, "blocked_ms",
@@ -205,14 +210,17 @@ of_blocker(const HaPageReading *reading, const Part *blocker)
 					 ha_page_reading_text(reading, row.label[HA_LOCK_APPLICATION]), "client",
 					 ha_page_reading_text(reading, row.label[HA_LOCK_CLIENT]), "gid",
 					 ha_page_reading_text(reading, row.label[HA_LOCK_GID]), "query",
-					 ha_page_reading_text(reading, row.label[HA_LOCK_QUERY]), "waiters", waiters(reading, blocker));
+					 ha_page_reading_text(reading, row.label[HA_LOCK_QUERY]));
 }
 
-static json_t *
-worst_blockers(const HaPageReading *reading, Part *part, uint32_t count)
+static void
+add_worst_blockers(const HaPageReading *reading, Part *part, uint32_t count, json_t *document)
 {
 	json_t *list = json_array();
+	size_t blockers = 0;
 
+	for (const Part *next = part; next < part + count; next += next->parts)
+		blockers++;
 	while (json_array_size(list) < HA_PAGE_ROWS)
 	{
 		Part *worst = NULL;
@@ -221,10 +229,10 @@ worst_blockers(const HaPageReading *reading, Part *part, uint32_t count)
 			worst = next->waited_ms >= 0 && (worst == NULL || next->waited_ms > worst->waited_ms) ? next : worst;
 		if (worst == NULL)
 			break;
-		json_array_append_new(list, of_blocker(reading, worst));
+		json_array_append_new(list, with_waiters(reading, worst, of_blocker(reading, worst)));
 		worst->waited_ms = -1;
 	}
-	return list;
+	ha_page_set_list(document, "blockers", list, blockers);
 }
 
 bool
@@ -244,7 +252,7 @@ ha_page_add_blockers(HaPageReading *reading, json_t *document)
 		return ha_fault(&reading->fault, NULL, "out of memory");
 	count = read_parts(reading, part);
 	group(part, count);
-	json_object_set_new(document, "blockers", worst_blockers(reading, part, count));
+	add_worst_blockers(reading, part, count, document);
 	free(part);
 	return true;
 }

@@ -37,6 +37,7 @@ static void
 add_rows(const HaPageReading *reading, const List *list, const HaActivityTable *table, json_t *document)
 {
 	double total = 0;
+	size_t count = 0;
 	json_t *rows;
 
 	for (uint32_t i = 0; i < ha_activity_table_count(table); i++)
@@ -44,6 +45,8 @@ add_rows(const HaPageReading *reading, const List *list, const HaActivityTable *
 		HaActivityRow row = ha_activity_table_row(table, i);
 
 		total += (double) weight(reading, list, &row);
+		if (weight(reading, list, &row) != 0)
+			count++;
 	}
 	rows = json_array();
 	for (uint32_t i = 0; i < ha_activity_table_count(table) && json_array_size(rows) < HA_PAGE_ROWS; i++)
@@ -57,7 +60,7 @@ add_rows(const HaPageReading *reading, const List *list, const HaActivityTable *
 		json_object_set_new(object, "share", ha_page_number((double) row.value[list->order] / total));
 		json_array_append_new(rows, object);
 	}
-	json_object_set_new(document, list->key, rows);
+	ha_page_set_list(document, list->key, rows, count);
 }
 
 static bool
@@ -238,6 +241,7 @@ growth_bytes(const int64_t *value)
 static bool
 add_growth(HaPageReading *reading, json_t *document)
 {
+	size_t count = 0;
 	json_t *rows;
 
 	if (!ha_page_reading_rank(reading, HA_ACTIVITY_TABLES, ~HA_PAGE_LABEL(HA_LABEL_MEMBER), false, HA_TABLE_LAST_BYTES))
@@ -248,10 +252,13 @@ add_growth(HaPageReading *reading, json_t *document)
 		HaActivityRow row = ha_activity_table_row(reading->result.table, i);
 		size_t place = json_array_size(rows);
 
+		if (growth_bytes(row.value) <= 0 || !ha_page_reading_covers(reading, &row))
+			continue;
+		count++;
 		while (place > 0 &&
 			   json_integer_value(json_object_get(json_array_get(rows, place - 1), "growth")) < growth_bytes(row.value))
 			place--;
-		if (growth_bytes(row.value) <= 0 || place == HA_PAGE_ROWS || !ha_page_reading_covers(reading, &row))
+		if (place == HA_PAGE_ROWS)
 			continue;
 		json_array_insert_new(rows, place,
 							  json_pack("{so so so sI sI}", "db", ha_page_text(row.label[HA_LABEL_DATABASE]), "schema",
@@ -262,7 +269,7 @@ add_growth(HaPageReading *reading, json_t *document)
 		if (json_array_size(rows) > HA_PAGE_ROWS)
 			json_array_remove(rows, HA_PAGE_ROWS);
 	}
-	json_object_set_new(document, "tables", rows);
+	ha_page_set_list(document, "tables", rows, count);
 	return true;
 }
 

@@ -44,4 +44,7 @@ extern json_t *ha_page_reading_id(const HaPageReading *reading, int64_t id);
 /* This returns the statement, abridged for a list; null if it is not recorded or may not be shown. */
 extern json_t *ha_page_reading_statement(const HaPageReading *reading, int64_t id);
 
+/* This adds `rows`, which are the first of `count`, and says under the same key in "left_out" how many others exist. */
+extern void ha_page_set_list(json_t *document, const char *key, json_t *rows, size_t count);
+
 #endif

@@ -47,15 +47,18 @@ ha_page_add_slowdowns(HaPageReading *reading, json_t *document)
 {
 	HaSlowdowns *found = calloc(1, sizeof(HaSlowdowns));
 	json_t *rows = json_array();
+	size_t count = 0;
 	bool ok = found != NULL ? !reading->trusted || ha_slowdowns_of_period(&reading->period, found, &reading->fault) :
 							  ha_fault(&reading->fault, NULL, "out of memory");
 
-	for (int i = 0; ok && found != NULL && i < found->count && json_array_size(rows) < HA_PAGE_ROWS; i++)
+	for (int i = 0; ok && found != NULL && i < found->count; i++)
 	{
-		if (reading->database == NULL || ha_page_is_shown_as(found->slowdown[i].database, reading->database))
+		if (reading->database != NULL && !ha_page_is_shown_as(found->slowdown[i].database, reading->database))
+			continue;
+		if (++count <= HA_PAGE_ROWS)
 			json_array_append_new(rows, describe(reading, &found->slowdown[i]));
 	}
-	json_object_set_new(document, "slowdowns", rows);
+	ha_page_set_list(document, "slowdowns", rows, count);
 	free(found);
 	return ok;
 }

@@ -16,6 +16,14 @@ function statementLink(id, query, database) {
 	return viewLink({ statement: id, database }, query ? code(clean(query)) : W.noText);
 }
 
+/**
+ * Says how many rows a list leaves out.
+ * @param {{left_out: object}} owner The object that has the list.
+ * @param {string} key
+ */
+const restOf = (owner, key) =>
+	owner.left_out[key] > 0 && h('p', { key: 'rest', class: 'soft' }, W.more(number(owner.left_out[key])));
+
 /** @param {object} row An element of `active` or `statements`. */
 const statementText = row =>
 	h(
@@ -64,6 +72,7 @@ function blocker(row) {
 			h('small', null, periodText(row.from, row.to), ' · ', repeated && W.worst, dotted(...facts)),
 			row.query && code(clean(row.query)),
 			h('ul', null, row.waiters.map(waiter)),
+			restOf(row, 'waiters'),
 		),
 	);
 }
@@ -126,6 +135,7 @@ window.rankings = answer => {
 			{ id, class: 'rows' },
 			h('h3', null, W.ranking[id]),
 			rows.length ? h('ul', null, rows) : h('p', { class: 'soft' }, sampled ? empty : W.noSamples),
+			restOf(answer, id),
 		);
 	const share = (row, label) =>
 		h(
@@ -205,5 +215,6 @@ window.statements = () => {
 					),
 				)
 			: h('p', { class: 'rows soft' }, sampled ? W.noneFinished : W.noStatements),
+		answer.left_out.statements > 0 && h('div', { class: 'rows' }, restOf(answer, 'statements')),
 	);
 };

@@ -1,7 +1,7 @@
 /*
  * statement.js: the view of one statement: its text, trend, advice, watched calls, plans and errors.
  */
-/* global h, W, feeds, parameter, setRange, isoTime, rangeControls, tableLink, chart, errorChart, errorRows */
+/* global h, W, feeds, parameter, setRange, isoTime, rangeControls, tableLink, chart, errorChart, errorRows, restOf */
 /* global dotted, periodError, shownRange, clean, code, local, moment, number, short, span */
 'use strict';
 
@@ -188,7 +188,12 @@ function statementDetails(answer) {
 		runs.length > 0 && part('runs', W.runs, runs.map(watchedCall), h('p', { class: 'soft' }, W.aboutRuns)),
 		advice(plans),
 		part('plans', W.plans, plans.map(planChange), h('p', { class: 'soft' }, plans.length ? W.generic : W.noPlan)),
-		part('errors', W.ranking.errors, errors.length ? h('ul', null, errors) : h('p', { class: 'soft' }, W.noErrors)),
+		part(
+			'errors',
+			W.ranking.errors,
+			errors.length ? h('ul', null, errors) : h('p', { class: 'soft' }, W.noErrors),
+			restOf(answer, 'errors'),
+		),
 	];
 }
 
