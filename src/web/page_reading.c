@@ -109,7 +109,7 @@ ha_page_set_list(json_t *document, const char *key, json_t *rows, size_t count)
 	size_t left_out = count - json_array_size(rows);
 
 	if (json_object_get(document, "left_out") == NULL)
-		json_object_set_new(document, "left_out", json_object());
+		json_object_set_new(document, "left_out", json_pack("{}"));
 	json_object_set_new(json_object_get(document, "left_out"), key, json_integer((json_int_t) left_out));
 	json_object_set_new(document, key, rows);
 }

@@ -38,7 +38,8 @@ sub set_clock
 
 sub figures_of_page
 {
-	my $answer = $c->ask('n1', "/activity.json$query&database=shop", 'GET', Authorization => 'Basic ' . encode_base64('anna:secret', ''));
+	my $answer = $c->ask('n1', "/activity.json$query&database=shop", 'GET',
+		Authorization => 'Basic ' . encode_base64('anna:secret', ''));
 
 	return '' if !$answer->{success};
 	my $page = decode_json($answer->{content});
@@ -78,8 +79,9 @@ for my $half (1, 2)
 	}
 	$shop->do('SELECT pg_sleep(6)');
 }
-$c->until_true(sub { $c->sql('n1', "SELECT max(until) > to_timestamp($midnight + 10) FROM haops.session_history()") eq 't' },
-	'all is stored');
+$c->until_true(sub {
+	$c->sql('n1', "SELECT max(until) > to_timestamp($midnight + 10) FROM haops.session_history()") eq 't'
+}, 'all is stored');
 
 my $recorded = figures_of_sql();
 my $bytes = stored_bytes();
@@ -97,8 +99,9 @@ is($c->until_true(\&figures_of_page, 'the page answers'), $recorded, 'and so has
 SKIP:
 {
 	skip 'no Playwright: test/setup monitoring', 1 if !-d 'node_modules/playwright-core';
-	my $seen = decode_json($c->run_ok('node', 'test/page/look.js', 'http://' . $c->web('n1') . "/$query&db=shop&lang=zh",
-		'P10', $ENV{PG_HAOPS_SCREENSHOTS} ? "$ENV{PG_HAOPS_SCREENSHOTS}/old_history.png" : '', 390));
+	my $address = 'http://' . $c->web('n1') . "/$query&db=shop&lang=zh";
+	my $seen = decode_json($c->run_ok('node', 'test/page/look.js', $address, 'P10',
+		$ENV{PG_HAOPS_SCREENSHOTS} ? "$ENV{PG_HAOPS_SCREENSHOTS}/old_history.png" : '', 390));
 
 	like(Encode::encode_utf8($seen->{text}), qr/P10.*till.*还有 3 条/s, 'which says how many errors it leaves out');
 }
