@@ -10,8 +10,7 @@ use MIME::Base64;
 use Test::More;
 
 plan skip_all => 'no Playwright: test/setup monitoring' if !-d 'node_modules/playwright-core';
-my $pictures = $ENV{PG_HAOPS_PICTURES};
-HaOps::shorten(UPKEEP => 60000, $pictures ? () : (HISTORY_FLUSH => 1000));
+HaOps::shorten(UPKEEP => 60000, HISTORY_FLUSH => 1000);
 my $story = HaAlerts->new(class => 'HaWeb', nodes => 3, sync => 1, receiver => { no_limits => 1 },
 	channels => { ops => 'feishu' },
 	options => "cluster_name = 'shop'\npg_haops.hook_timeout = 60s\npg_haops.statements_interval = 1s\n"
@@ -25,7 +24,7 @@ $HaOps::DEADLINE = 60;
 sub look
 {
 	my ($name, $what, $pattern, $query, $width, $action) = @_;
-	my $folder = $pictures // $ENV{PG_HAOPS_SCREENSHOTS};    # The second needs no load, and no waiting.
+	my $folder = $ENV{PG_HAOPS_SCREENSHOTS};
 	my ($status, $out, $error) = $cluster->run('node', 'test/page/look.js',
 		'http://' . $cluster->web($name) . '/' . ($query // ''), $pattern,
 		$folder && $what !~ / / ? "$folder/$what.png" : '', $width // '', $action // ());
@@ -74,13 +73,6 @@ my $reader = $cluster->spawn('reader', 'env', 'PGAPPNAME=<u>till', qw(psql -Xq -
 	$cluster->node('n2')->{port}, '-f', "$dir/reader.sql");
 $story->sql("UPDATE haops.alert_rule SET enabled = true, every = '1 s', pending_for = '4 s', threshold = 0.5
 	WHERE name = 'statement_regression'");
-if ($pictures)
-{
-	my @at = ('-h', $dir, '-p', $cluster->node('n2')->{port}, 'postgres');
-	$cluster->run_ok(qw(pgbench -i -s 2), @at);
-	$cluster->spawn('pgbench', qw(pgbench -N -c 8 -R 120 -T 600), @at);
-	$cluster->pass_time(40) for 1 .. 2;
-}
 look('n2', 'well', 'All is well.*n1 or n3 would take over without data loss.*Transactions.*Switchover from n1 to n2');
 look('n3', 'on a phone, in Chinese', 'n2.*n1.*n3', '?lang=zh&theme=dark', 390);
 
@@ -114,7 +106,7 @@ like($views->{running}, qr/n2\s+Lock trees.*nightly-export.*pg_terminate_backend
 $views = look('n2', 'views_zh', 'rental', '?lang=zh', 390, 'views')->{views};
 like("@$views{qw(table statements tables running)}", qr/死元组.*总耗时.*大小.*锁等待树/s,
 	'also in Chinese, on a phone');
-my $waiter = $pictures ? 'checkout' : '<img src=x onerror=alert(1)>';
+my $waiter = '<img src=x onerror=alert(1)>';
 $session[2]->do("SET application_name = '$waiter'");
 $session[2]->begin('SELECT FROM orders');
 $cluster->sql('n2', q{INSERT INTO haops.alert_rule (name, query, severity, summary, pending_for)
@@ -129,7 +121,6 @@ unlike(look('n2', 'hostile names', "Not watched: <i>crm.*<script>alert.*\Q$waite
 	qr/\x{202E}/, 'they turn nothing');
 $locker->close;
 $cluster->sql('n2', $_) for "DELETE FROM haops.alert_rule WHERE name = 'job'", 'DROP DATABASE "<i>crm"';
-$cluster->pass_time(20) if $pictures;
 $session[0]->do('ROLLBACK');
 for my $name (qw(n1 n3))
 {
@@ -141,7 +132,6 @@ for my $name (qw(n1 n3))
 $cluster->sql('n2', "DELETE FROM haops.alert_rule WHERE enabled");
 
 $cluster->until_true(sub { $cluster->sql($_, 'SELECT count(*) FROM haops.alerts') eq '0' }, 'no alerts') for qw(n1 n3);
-$cluster->pass_time(15) if $pictures;
 
 # A hook keeps the next leader from taking writes, for as long as the browser needs.
 open(my $held, '>', "$dir/held") or die $!;
@@ -152,7 +142,6 @@ my $next = $cluster->until_true(sub { (grep { $cluster->sql($_, 'SELECT pg_is_in
 look($next, 'failover', '(Failover in progress.*n2 is no longer the leader|No leader).*taking over');
 close $held;
 my $gone = "Running without n2.*writes would stop.*$next took over from n2, which stopped responding";
-look($next, 'gone', $gone, '?theme=dark') if $pictures;
 
 my $blocker = qr/nightly-export.*public\.orders.*n2 . pid \d+.*count\(\*\) FROM orders.*migration.*ALTER TABLE/s;
 my $seen = look($next, 'blocker', $gone, '', '', 'blocker');
