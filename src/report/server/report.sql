@@ -134,7 +134,7 @@ AS $$
 				CASE number WHEN 93 THEN haops_internal.report_costly_plans(report) ELSE rows END
 			FROM json_to_recordset((report ->> 'sections')::json)
 				AS s (number integer, title text, title_zh text, rows json)
-			WHERE number <> 60
+			WHERE number NOT IN (22, 60)
 			UNION ALL SELECT 35, haops_internal.report_word('report.findings', zh), report -> 'findings'
 			UNION ALL SELECT 36, haops_internal.report_word('report.gone', zh), report -> 'gone'
 			WHERE report ->> 'last_report' IS NOT NULL

@@ -1,41 +1,23 @@
 -- report_facts.sql: what a manager asks first. It reads only the report, and says where a fact is not known.
 
--- An outage that goes on, a failover of unknown length, or events that were dropped make the figures bounds.
+-- An outage that goes on, or a failover of unknown length, makes the figures bounds.
 CREATE FUNCTION haops_internal.report_availability(report json) RETURNS jsonb
-LANGUAGE plpgsql STABLE STRICT PARALLEL SAFE
+LANGUAGE sql STABLE STRICT PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
-DECLARE
-	total constant pg_catalog.json := haops_internal.report_lines(report, 64) -> 0;
-	period_ms constant pg_catalog.numeric :=
-		1000 * extract(epoch FROM (total ->> 'until')::timestamptz - (total ->> 'since')::timestamptz);
-	stopped_ms pg_catalog.numeric;
-	is_bound boolean;
-	percent pg_catalog.numeric;
-BEGIN
-	IF haops_internal.report_lines(report, 10) -> 0 IS NULL OR haops_internal.report_lines(report, 20) IS NULL
-			OR (period_ms > 0) IS NOT true THEN
-		RETURN haops_internal.msg('fact.no_availability');
-	END IF;
-
-	-- The outages of a fenced leader and of the failover that follows overlap.
-	SELECT coalesce(1000 * sum(extract(epoch FROM upper(part) - lower(part))), 0) INTO stopped_ms
-	FROM unnest((SELECT range_agg(CASE code WHEN 'fenced' THEN tstzrange("time", "time" + length)
-			ELSE tstzrange("time" - length, "time") END)
-		FROM json_to_recordset(haops_internal.report_lines(report, 20))
-			AS e ("time" timestamptz, outage_ms numeric, code text), make_interval(secs => outage_ms / 1000) AS length
-		WHERE outage_ms > 0 AND code <> 'switchover')) AS part;
-	is_bound := EXISTS (SELECT FROM json_to_recordset(haops_internal.report_lines(report, 20))
-			AS e (member text, outage_ms numeric, code text)
-		WHERE member IS NULL OR outage_ms IS NULL AND code IN ('failover', 'fenced', 'crashed'))
-		OR EXISTS (SELECT FROM json_array_elements(report -> 'findings') f WHERE f ->> 'check' = 'cluster_writes');
-	percent := trim_scale(trunc(100 * greatest(1 - stopped_ms / period_ms, 0), 3));
-	IF is_bound THEN
-		RETURN haops_internal.msg('fact.availability_bound', percent || ' %',
-			haops_internal.report_duration(stopped_ms));
-	END IF;
-	RETURN haops_internal.msg('fact.availability', percent || ' %', haops_internal.report_duration(stopped_ms));
-END
+	SELECT coalesce((
+		SELECT haops_internal.msg_join('. ', haops_internal.msg(CASE
+				WHEN is_bound OR EXISTS (SELECT FROM json_array_elements(report -> 'findings') f
+					WHERE f ->> 'check' = 'cluster_writes') THEN 'fact.availability_bound'
+				WHEN is_estimate THEN 'fact.availability_estimate' ELSE 'fact.availability' END,
+				trim_scale(trunc(100 * (1 - stopped_ms / period_ms), 3)) || ' %',
+				haops_internal.report_duration(stopped_ms)),
+			haops_internal.msg('fact.known_since', CASE WHEN is_partial THEN since END))
+		FROM json_to_recordset(haops_internal.report_lines(report, 22)) AS u (since text, is_partial boolean,
+			period_ms numeric, stopped_ms numeric, is_estimate boolean, is_bound boolean)
+		WHERE period_ms > 0),
+		haops_internal.msg(CASE WHEN haops_internal.report_lines(report, 10) -> 0 IS NULL THEN 'fact.no_availability'
+			ELSE 'fact.no_events' END))
 $$;
 COMMENT ON FUNCTION haops_internal.report_availability(json) IS 'the sentence on the time without writes';
 

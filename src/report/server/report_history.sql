@@ -11,10 +11,29 @@ CREATE VIEW haops_internal.report_event AS
 COMMENT ON VIEW haops_internal.report_event IS 'haops.events, with messages in place of text';
 GRANT SELECT ON haops_internal.report_event TO pg_monitor, haops_operator;
 
+-- When all members stop together, none is left to record an event. The time without any sample is then the only trace.
+-- It counts if the cluster began to take writes at its end, and not if the monitor was only turned off.
+CREATE FUNCTION haops_internal.report_standstill(last_written timestamptz, opened timestamptz) RETURNS timestamptz
+LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT min(greatest(lower(silence), last_written))
+	FROM (SELECT range_agg(tstzrange(to_timestamp(id / 1000.0), to_timestamp(greatest(id, value[10]) / 1000.0)))
+			FROM haops_internal.history_of('load',
+				greatest(last_written, opened - interval '7 days') - interval '1 min',
+				opened + interval '1 min', 0, 1)) AS s (sampled),
+		unnest(multirange(tstzrange(lower(sampled), greatest(opened, upper(sampled)))) - sampled) AS silence
+	WHERE upper(silence) - lower(silence) > '2 s' AND lower(silence) < opened AND upper(silence) > last_written
+		AND upper(silence) BETWEEN opened - interval '10 min' AND opened + interval '1 min'
+$$;
+COMMENT ON FUNCTION haops_internal.report_standstill IS
+'when all members stopped before this opening; NULL: they did not';
+
 -- An outage counts from the last word that the old leader is gone, because an earlier one may come from a standby that
--- was cut off while the leader worked. Only events that did harm have a level.
-CREATE FUNCTION haops_internal.report_events("from" timestamptz, "to" timestamptz, OUT "time" text, OUT member text,
-	OUT message jsonb, OUT outage_ms numeric, OUT code text, OUT level text)
+-- was cut off while the leader worked. The period selects every outage that overlaps it. Only events that did harm have
+-- a level.
+CREATE FUNCTION haops_internal.report_harms("from" timestamptz, "to" timestamptz, OUT "time" timestamptz,
+	OUT member text, OUT message jsonb, OUT outage tstzrange, OUT code text, OUT level text, OUT is_estimate boolean)
 RETURNS SETOF record
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED ROWS 20
 SET search_path = pg_catalog, pg_temp
@@ -22,37 +41,83 @@ AS $$
 	WITH event AS MATERIALIZED (TABLE haops_internal.report_event),
 	told AS (
 		SELECT *, lag(kind) OVER w AS kind_before, lag(member) OVER w AS member_before,
-			max("time") FILTER (WHERE kind = 'open') OVER (w ROWS UNBOUNDED PRECEDING EXCLUDE CURRENT ROW) AS opened_at
+			(SELECT max(e."time") FROM event e
+				WHERE e."time" < event."time" AND (e.kind = 'open' OR e.code = 'unfenced')) AS written_at
 		FROM event
 		WHERE kind IN ('open', 'switchover', 'switchover-aborted', 'member', 'readiness')
 			OR code IN ('paused', 'resumed', 'config_readable', 'config_fit',
 				'settings_in_force', 'unstuck', 'archived', 'health_back')
 			OR severity = 'critical' OR severity = 'warning' AND kind IN ('server', 'hook')
 		WINDOW w AS (PARTITION BY kind ~ '^(open|switchover)' ORDER BY "time"))
-	SELECT date_trunc('second', t."time")::text, member,
+	SELECT t."time", member,
 		CASE WHEN kind = 'hook' THEN haops_internal.msg('report.hook_failed') -- its output may have a secret
 			WHEN what = 'switchover' THEN haops_internal.msg('report.switchover', message)
-			WHEN what = 'failover' THEN haops_internal.msg('report.failover', message) ELSE message END,
-		round(1000 * extract(epoch FROM CASE what WHEN 'fenced' THEN (SELECT min(e."time") FROM event e
-			WHERE e."time" > t."time" AND (e.code = 'unfenced' OR e.kind = 'open')) - t."time"
-			ELSE t."time" - lost."time" END)),
-		what,
-		CASE WHEN what = 'failover' OR severity = 'critical' THEN 'critical'
-			WHEN what IN ('reopened', 'crashed') OR discarded_commits <> 0 THEN 'warning' END
+			WHEN what = 'failover' THEN haops_internal.msg('report.failover', message)
+			WHEN what = 'standstill' THEN haops_internal.msg('report.standstill', message) ELSE message END,
+		outage, what,
+		CASE WHEN what IN ('failover', 'standstill') OR severity = 'critical' THEN 'critical'
+			WHEN what IN ('reopened', 'crashed') OR discarded_commits <> 0 THEN 'warning' END,
+		what = 'standstill'
 	FROM told t
 	LEFT JOIN LATERAL (SELECT e."time", CASE e.code WHEN 'fenced' THEN e.member ELSE e.about END AS leader FROM event e
 		WHERE t.kind = 'open' AND e.code IN ('leader_lost', 'resigned', 'fenced') AND e.term < t.term
-			AND e."time" <@ tstzrange(t.opened_at, t."time", '[]') ORDER BY e."time" DESC LIMIT 1) lost ON true,
+			AND e."time" <@ tstzrange(t.written_at, t."time", '[]') ORDER BY e."time" DESC LIMIT 1) lost ON true,
+		LATERAL (SELECT haops_internal.report_standstill(CASE WHEN kind = 'open' AND t."time" > $1
+			AND kind_before <> 'switchover' THEN written_at END, t."time") OFFSET 0) AS s (stopped_at),
 		coalesce(CASE WHEN kind <> 'open' THEN NULL WHEN kind_before = 'switchover' THEN 'switchover'
+			WHEN stopped_at IS NOT NULL THEN 'standstill'
 			WHEN coalesce(member_before, lost.leader) <> member THEN 'failover'
-			WHEN lost."time" IS NOT NULL THEN 'reopened' END, code) AS what
-	WHERE t."time" > $1 AND t."time" <= $2
+			WHEN lost."time" IS NOT NULL THEN 'reopened' END, code) AS what,
+		LATERAL (SELECT CASE WHEN what = 'fenced' THEN tstzrange(t."time", (SELECT min(e."time") FROM event e
+				WHERE e."time" > t."time" AND (e.code = 'unfenced' OR e.kind = 'open')))
+			WHEN least(lost."time", stopped_at) IS NOT NULL
+				THEN tstzrange(least(lost."time", stopped_at), t."time") END) AS o (outage)
+	WHERE t."time" > $1 AND t."time" <= $2 OR outage && tstzrange($1, greatest($1, $2))
+$$;
+COMMENT ON FUNCTION haops_internal.report_harms IS 'the leader changes and failures of a period, with their outages';
+
+CREATE FUNCTION haops_internal.report_events("from" timestamptz, "to" timestamptz, OUT "time" text, OUT member text,
+	OUT message jsonb, OUT outage_ms numeric, OUT code text, OUT level text)
+RETURNS SETOF record
+LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED ROWS 20
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT date_trunc('second', "time")::text, member, message,
+		round(1000 * extract(epoch FROM upper(outage) - lower(outage))), code, level
+	FROM haops_internal.report_harms($1, $2)
 	UNION ALL		-- HA_EVENTS_KEPT
 	SELECT date_trunc('second', min("time"))::text, NULL, haops_internal.msg('report.events_dropped'), NULL, NULL, NULL
-	FROM event HAVING count(*) >= 256 AND min("time") > $1
+	FROM haops_internal.report_event HAVING count(*) >= 256 AND min("time") > $1
 	ORDER BY 1 DESC
 $$;
 COMMENT ON FUNCTION haops_internal.report_events IS 'the leader changes and failures of a period, the newest first';
+
+-- Nothing is known of the time before the first leader, or before the oldest event that is kept. The outages of a
+-- fenced leader and of the failover that follows overlap.
+CREATE FUNCTION haops_internal.report_uptime("from" timestamptz, "to" timestamptz, OUT since text,
+	OUT is_partial boolean, OUT period_ms numeric, OUT stopped_ms numeric, OUT is_estimate boolean,
+	OUT is_bound boolean)
+RETURNS SETOF record
+LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED ROWS 1
+SET search_path = pg_catalog, pg_temp
+AS $$
+	WITH known AS (
+		SELECT tstzrange(first, least($2, clock_timestamp())) AS period
+		FROM (SELECT greatest($1, CASE WHEN count(*) < 256 THEN min("time") FILTER (WHERE kind = 'open') END,
+				min("time"))
+			FROM haops_internal.report_event HAVING count(*) > 0) AS e (first)
+		WHERE first < least($2, clock_timestamp())),
+	harm AS MATERIALIZED (SELECT * FROM haops_internal.report_harms($1, $2) WHERE code <> 'switchover')
+	SELECT date_trunc('second', lower(period))::text, lower(period) > $1,
+		round(1000 * extract(epoch FROM upper(period) - lower(period))),
+		(SELECT coalesce(round(1000 * sum(extract(epoch FROM upper(part) - lower(part)))), 0)
+			FROM unnest((SELECT range_agg(outage) FROM harm) * multirange(period)) AS part),
+		EXISTS (SELECT FROM harm WHERE is_estimate),
+		EXISTS (SELECT FROM harm WHERE outage IS NULL AND code = 'failover')
+	FROM known WHERE EXISTS (TABLE haops.cluster)
+$$;
+COMMENT ON FUNCTION haops_internal.report_uptime IS
+'for how long a cluster took no writes, in the known part of a period';
 
 -- ---- Load ----
 
@@ -95,6 +160,23 @@ $$;
 COMMENT ON FUNCTION haops_internal.report_load IS
 'the average active sessions of all members in up to 168 steps; recorded is the part of a step that has samples';
 
+-- The load is that of whole servers. The other kinds of history are limited to the report's database as they are read.
+CREATE FUNCTION haops_internal.report_work("from" timestamptz, "to" timestamptz, of_database text,
+	OUT transactions numeric, OUT connections numeric, OUT active numeric, OUT waited_s numeric)
+RETURNS SETOF record
+LANGUAGE sql STABLE PARALLEL RESTRICTED ROWS 1
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT sum(value[2]), sum(value[3]), sum(value[4] + value[5] + value[6] + value[7] + value[8]), sum(value[7])
+	FROM haops_internal.history_of('load', $1, $2) HAVING of_database IS NULL
+	UNION ALL
+	SELECT (SELECT sum(value[7] + value[8]) FROM haops_internal.history_of('databases', $1, $2)),
+		(SELECT coalesce(sum(value[1]), 0) FROM haops_internal.history_of('connections', $1, $2)),
+		coalesce(sum(value[1]), 0), coalesce(sum(value[1]) FILTER (WHERE label[5] = 'Lock'), 0)
+	FROM haops_internal.history_of('sessions', $1, $2, ~32) HAVING of_database IS NOT NULL
+$$;
+COMMENT ON FUNCTION haops_internal.report_work IS 'the transactions of a period, and the seconds of its sessions';
+
 -- Release 1.1 recorded neither errors nor connections, so only recorded connections prove that there was no error.
 CREATE FUNCTION haops_internal.report_totals("from" timestamptz, "to" timestamptz, of_database text) RETURNS jsonb
 LANGUAGE sql STABLE PARALLEL RESTRICTED
@@ -112,10 +194,8 @@ AS $$
 				'deadlocks', coalesce(sum(value[1]) FILTER (WHERE label[6] = '40P01'), 0))
 			FROM haops_internal.history_of('errors', $1, $2, ~64)
 			HAVING count(*) > 0 OR EXISTS (SELECT FROM haops_internal.history_of('connections', $1, $2, ~0))), '{}')
-	FROM (SELECT greatest(max(value[1]), sum(value[9])) AS seconds, sum(value[2]) AS transactions,
-			sum(value[3]) AS connections, sum(value[4] + value[5] + value[6] + value[7] + value[8]) AS active,
-			sum(value[7]) AS waited_s, min(since) AS first
-		FROM haops_internal.history_of('load', $1, $2)) l
+	FROM (SELECT greatest(max(value[1]), sum(value[9])) AS seconds, min(since) AS first
+		FROM haops_internal.history_of('load', $1, $2)) l, haops_internal.report_work($1, $2, $3) w
 	WHERE seconds > 0
 $$;
 COMMENT ON FUNCTION haops_internal.report_totals IS 'the sums and averages of a period; NULL: nothing was recorded';
@@ -256,6 +336,8 @@ AS $$
 $$;
 COMMENT ON FUNCTION haops_internal.report_plan_changes IS 'the generic plans that changed during a period';
 
+GRANT EXECUTE ON FUNCTION haops_internal.report_standstill, haops_internal.report_harms, haops_internal.report_uptime,
+	haops_internal.report_work TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.report_events, haops_internal.report_load, haops_internal.report_totals,
 	haops_internal.report_periods, haops_internal.report_errors, haops_internal.report_slower,
 	haops_internal.report_plan_changes TO pg_monitor, haops_operator;

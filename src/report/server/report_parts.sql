@@ -37,6 +37,8 @@ AS $sections$ VALUES
 		haops_internal.msg_cluster(sync) AS sync, address, state AS code FROM haops.cluster $q$),
 (20, 'section.events', false, $q$
 	SELECT * FROM haops_internal.report_events($4, $5) $q$),
+(22, 'section.availability', false, $q$
+	SELECT * FROM haops_internal.report_uptime($6, $5) $q$),
 (30, 'section.alerts', false, $q$
 	SELECT date_trunc('second', starts_at)::text AS "time", haops_internal.msg(severity) AS severity,
 		haops_internal.report_alert(alert_id, summary) AS message, date_trunc('second', lasted)::text AS duration,
@@ -134,7 +136,7 @@ AS $sections$ VALUES
 (90, 'section.statements', false, $q$
 	SELECT * FROM json_to_recordset($7 -> 'listed')
 		AS (statement text, database text, calls bigint, mean_ms numeric, total_ms numeric, share float8, queryid text,
-			no_plan jsonb) $q$),
+			no_plan jsonb, "user" text) $q$),
 (91, 'section.slowdowns', false, $q$
 	SELECT date_trunc('second', since)::text AS "time", database, jsonb_build_object(
 			'en', haops_internal.with_statements(
@@ -224,7 +226,7 @@ AS $sections$ VALUES
 	FROM haops.autovacuum_queue WHERE due <> '{}' AND dead_rows > 1000 ORDER BY dead_rows DESC LIMIT 10 $q$),
 (160, 'section.wraparound', false, $q$
 	SELECT database AS name, xid_age AS age, xid_percent || ' %' AS used, xid_percent / 100 AS share
-	FROM haops.wraparound LIMIT 10 $q$),
+	FROM haops.wraparound WHERE haops_internal.is_reported(database) LIMIT 10 $q$),
 (170, 'section.wal', false, $q$
 	SELECT haops_internal.msg(a.state) AS archive, a.ready_files AS waiting, CASE WHEN c.restartpoints IS NOT NULL
 		OR pg_last_wal_receive_lsn() IS NULL THEN c.timed + c.requested END AS checkpoints,

@@ -68,7 +68,8 @@ BEGIN
 				CASE WHEN NOT EXISTS (SELECT FROM planned p
 						WHERE (p.datid, p."user", p.queryid) = (d.oid, c."user", c.queryid))
 					THEN coalesce(haops_internal.report_no_plan(query), haops_internal.msg(CASE
-						WHEN d.oid IS NULL THEN 'plan.database_gone' ELSE 'plan.too_many' END)) END AS no_plan
+						WHEN d.oid IS NULL THEN 'plan.database_gone' ELSE 'plan.too_many' END)) END AS no_plan,
+				c."user"
 			FROM (TABLE cost ORDER BY total_ms DESC LIMIT 10) AS c LEFT JOIN pg_database d ON d.datname = database
 			ORDER BY c.total_ms DESC)
 		SELECT json_build_object('listed', (SELECT coalesce(json_agg(l), '[]') FROM listed l),

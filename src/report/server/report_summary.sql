@@ -29,11 +29,12 @@ AS $$
 	FROM json_array_elements(haops_internal.report_lines(report, 10)) m WHERE m ->> 'code' = 'silent'
 	HAVING count(*) > 0
 	UNION ALL
-	(SELECT 20, level, haops_internal.msg_join('. ', CASE WHEN code IN ('failover', 'reopened', 'fenced')
+	(SELECT 20, level, haops_internal.msg_join('. ', CASE WHEN code IN ('failover', 'reopened', 'fenced', 'standstill')
 				THEN haops_internal.msg('summary.' || code, member, "time")
 				ELSE haops_internal.msg('summary.event', member, "time", message) END,
 			haops_internal.msg('summary.outage', haops_internal.report_duration(outage_ms))), NULL
-		FROM event ORDER BY level <> 'critical', outage_ms DESC NULLS LAST, "time" DESC LIMIT 2)
+		FROM event ORDER BY level <> 'critical' AND (outage_ms >= 10000) IS NOT true, outage_ms DESC NULLS LAST,
+			"time" DESC LIMIT 2)
 	UNION ALL
 	SELECT 20, 'warning', haops_internal.msg('summary.more_events', count(*)), NULL FROM event HAVING count(*) > 2
 	UNION ALL
