@@ -10,8 +10,9 @@
 # back into warnings, and COPT adds compiler flags, as in PostgreSQL's own build.
 
 # The folders of src. Each may use those before it (docs/internals/architecture.md).
-DOMAINS = common consensus peer pgtools status member manager runtime fence replication settings activity jobs web \
-	rows rejoin etcd pooler cluster operate setup doctor notify inspect backup alerts report bench upgrade extension cli
+DOMAINS = common consensus peer pgtools status member manager runtime fence replication settings migration activity \
+	jobs web rows rejoin etcd pooler cluster operate setup doctor notify inspect backup alerts repair report \
+	bench upgrade extension cli
 
 units = $(sort $(patsubst src/%.c,%,$(wildcard $(1:%=src/%/*.c) $(1:%=src/%/*/*.c))))
 SERVER_UNITS := $(call units,$(DOMAINS:%=%/server))
@@ -31,8 +32,8 @@ API_SQL = runtime/server/00_header runtime/server/10_schema cluster/server/clust
 	inspect/server/monitor/samples inspect/server/vacuum inspect/server/logical inspect/server/inspect_objects \
 	inspect/server/inspect_checks inspect/server/inspect backup/server/backup backup/server/drills \
 	alerts/server/classify alerts/server/alerts alerts/server/silences alerts/server/flow alerts/server/channels \
-	alerts/server/sessions alerts/server/causes alerts/server/baselines \
-	alerts/server/rules alerts/server/rules_data alerts/server/rules_backup \
+	alerts/server/repairs alerts/server/sessions alerts/server/causes alerts/server/baselines \
+	alerts/server/rules alerts/server/rules_data alerts/server/rules_backup repair/server/repair \
 	$(addprefix report/server/report_,statements history parts merge databases figures summary facts tables chart) \
 	report/server/report report/server/brief \
 	upgrade/server/edited_rules upgrade/server/rule_merge extension/server/99_grants

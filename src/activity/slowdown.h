@@ -33,6 +33,7 @@ typedef struct HaCause
 {
 	char words[HA_LANGUAGE_COUNT][HA_CAUSE_SIZE];
 	char remedy[HA_SLOWDOWN_NAME_SIZE]; /* This is a statement for the same database, or empty. */
+	char repair[128];					/* This is the label of status/pure/repair_kind.h, or empty. */
 	char old_steps[128];				/* Of a changed plan, these two have only the steps that differ. */
 	char new_steps[128];
 	int64_t ddl_id; /* 0 = no DDL is suspected. */

@@ -163,6 +163,7 @@ ha_say_run(const HaActivityRow *run, HaCause *cause)
 	cause->finding = finding_of(run);
 	if (strlen(run->label[HA_RUN_REMEDY]) < sizeof(cause->remedy))
 		snprintf(cause->remedy, sizeof(cause->remedy), "%s", run->label[HA_RUN_REMEDY]);
+	snprintf(cause->repair, sizeof(cause->repair), "%s", run->label[HA_RUN_REPAIR]);
 	ha_say(cause, sentence->english, sentence->chinese,
 		   HA_WITH(ha_word_percent((double) run->value[HA_RUN_PERCENT] / 100).text, run->label[HA_RUN_STEP],
 				   number_in(run, HA_RUN_ROWS).text, number_in(run, HA_RUN_OTHER_ROWS).text,

@@ -23,6 +23,9 @@
 	X("report", report, "write an inspection report for all members", "report --output report.html") \
 	X("clusters", clusters, "list the clusters that use an etcd", "clusters --etcd http://10.0.0.9:2379") \
 	X("bench", bench, "measure throughput and latency under load", "bench --clients 8") \
+	X("alerts", alerts, "list the alerts that fire, with their numbers", "alerts", .group = "Respond") \
+	X("fix", fix, "show and run the repair of an alert", "fix 7") \
+	X("silence", silence, "stop the notifications of an alert for a time", "silence 7 --for 2h") \
 	X("config", config, "show and change settings and pg_hba.conf, on all members", \
 	  "config set work_mem=16MB", .group = "Configure") \
 	X("channel", channel, "add, list, test and remove channels for alerts", "channel add ops language=zh") \
@@ -56,6 +59,7 @@
 	X("restore", restore, "restore a server, a cluster or a table", \
 	  "restore --dir /backup --to latest -D /srv/restored") \
 	X("drill", drill, "test a restore or a failover", "drill --fault switchover") \
+	X("act", act, NULL) \
 	X("check-major", check_major, NULL) \
 	X("move", address, NULL) \
 	X("pooler", pooler, NULL) \

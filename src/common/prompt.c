@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <strings.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -50,4 +51,14 @@ ha_prompt_secret(const char *question, char *line, size_t size)
 	if (terminal)
 		tcsetattr(STDIN_FILENO, TCSANOW, &before);
 	return length;
+}
+
+bool
+ha_prompt_confirm(const char *question)
+{
+	char line[80];
+
+	(void) fprintf(stderr, "%s [y/N] ", question);
+	(void) read_line(line, sizeof(line));
+	return !ha_process_interrupted() && (strcasecmp(line, "y") == 0 || strcasecmp(line, "yes") == 0);
 }

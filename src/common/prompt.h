@@ -1,5 +1,5 @@
 /*
- * prompt.h: asks for a secret.
+ * prompt.h: asks for a secret, or for a confirmation.
  */
 #ifndef HA_COMMON_PROMPT_H
 #define HA_COMMON_PROMPT_H
@@ -11,5 +11,8 @@
  * returns the length, which is `size` - 1 if the line may have been cut. A signal ends it early.
  */
 extern size_t ha_prompt_secret(const char *question, char *line, size_t size);
+
+/* This function asks on the terminal, and returns whether the answer is y or yes. */
+extern bool ha_prompt_confirm(const char *question);
 
 #endif

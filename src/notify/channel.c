@@ -203,6 +203,8 @@ ha_channel_set(HaChannel *channel, const char *key, const char *value)
 		return take_name(value, channel->fallback);
 	if (strcasecmp(key, "fallback_after") == 0)
 		return take_seconds(value, 86400, &channel->fallback_after_s);
+	if (strcasecmp(key, "escalate_after") == 0)
+		return take_seconds(value, 86400, &channel->escalate_after_s);
 	if (strcasecmp(key, "heartbeat") == 0)
 		return take_seconds(value, 86400, &channel->heartbeat_s);
 	if (strcasecmp(key, "at") == 0)

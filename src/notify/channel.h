@@ -41,6 +41,7 @@ typedef struct HaChannel
 	char keyword[64];
 	char fallback[HA_CHANNEL_NAME_SIZE]; /* empty = none */
 	int32_t fallback_after_s;
+	int32_t escalate_after_s; /* 0 = it gets alerts at once */
 	int32_t heartbeat_s; /* 0 = none */
 	char ca_file[1024];
 	uint32_t at_count;

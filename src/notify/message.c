@@ -112,6 +112,7 @@ take_notification(const json_t *object, HaLanguage language, HaNotification *not
 	const json_t *words = chinese != NULL ? chinese : object;
 	int kind = place_of(object, "kind", kind_name, HA_NOTIFICATION_KIND_COUNT);
 	int severity = place_of(object, "severity", severity_name, 3);
+	char repair[HA_REPAIR_LABEL_SIZE];
 
 	memset(notification, 0, sizeof(*notification));
 	if (!json_is_object(object))
@@ -130,6 +131,9 @@ take_notification(const json_t *object, HaLanguage language, HaNotification *not
 	take_text(words, "value", notification->value, sizeof(notification->value));
 	take_text(words, "reason", notification->reason, sizeof(notification->reason));
 	take_text(object, "remedy", notification->remedy, sizeof(notification->remedy));
+	notification->number = number_of(object, "number");
+	take_text(object, "repair", repair, sizeof(repair));
+	notification->repair = ha_repair_kind(repair);
 	take_page(object, notification->page, sizeof(notification->page));
 	take_text(object, "queryid", notification->queryid, sizeof(notification->queryid));
 	take_text(object, "database", notification->database, sizeof(notification->database));

@@ -176,6 +176,18 @@ get_channel(HaReader *reader, HaNotifierChannel *channel)
 	channel->heartbeat_s = (int32_t) ha_get_u32_max(reader, INT32_MAX);
 }
 
+/* These come last, and only if they are used, because a server of release 1.3 may still be asking. */
+static void
+put_escalations(HaWriter *writer, const HaNotifierAnswer *answer)
+{
+	bool is_used = false;
+
+	for (uint32_t i = 0; i < answer->channel_count; i++)
+		is_used |= answer->channel[i].escalate_after_s > 0;
+	for (uint32_t i = 0; is_used && i < answer->channel_count; i++)
+		ha_put_u32(writer, (uint32_t) answer->channel[i].escalate_after_s);
+}
+
 size_t
 ha_notifier_put_answer(void *data, size_t size, const HaNotifierAnswer *answer)
 {
@@ -190,6 +202,7 @@ ha_notifier_put_answer(void *data, size_t size, const HaNotifierAnswer *answer)
 	ha_put_u32(&writer, answer->channel_count);
 	for (uint32_t i = 0; i < answer->channel_count; i++)
 		put_channel(&writer, &answer->channel[i]);
+	put_escalations(&writer, answer);
 	return writer.bad ? 0 : writer.used;
 }
 
@@ -209,5 +222,10 @@ ha_notifier_get_answer(const void *data, size_t size, HaNotifierAnswer *answer)
 	answer->channel_count = ha_get_u32_max(&reader, HA_CHANNELS_MAX);
 	for (uint32_t i = 0; i < answer->channel_count; i++)
 		get_channel(&reader, &answer->channel[i]);
+	if (!ha_reader_done(&reader))
+	{
+		for (uint32_t i = 0; i < answer->channel_count; i++)
+			answer->channel[i].escalate_after_s = (int32_t) ha_get_u32_max(&reader, INT32_MAX);
+	}
 	return ha_reader_done(&reader) && answer->retry_after_s >= 0;
 }

@@ -64,6 +64,7 @@ typedef struct HaNotifierChannel
 	bool resolved;
 	char fallback[HA_CHANNEL_NAME_SIZE];
 	int32_t fallback_after_s;
+	int32_t escalate_after_s;
 	int32_t heartbeat_s;
 } HaNotifierChannel;
 

@@ -30,6 +30,7 @@
 #define POLICY \
 	"default-src 'none'; style-src 'self'; script-src 'self'; img-src data:; connect-src 'self'; base-uri 'none'; " \
 	"form-action 'none'; frame-ancestors 'none'"
+#define ACTION_HEADER "X-Haops-Action"
 #define METHODS "GET, HEAD, OPTIONS"
 
 #if MHD_VERSION >= 0x00097002
@@ -215,14 +216,12 @@ send_answer(HaHttpd *httpd, struct MHD_Connection *connection)
 }
 
 static void
-ask_owner(HaHttpd *httpd, struct MHD_Connection *connection, const char *path)
+ask_owner(HaHttpd *httpd, struct MHD_Connection *connection, const char *path, bool acts)
 {
 	char *password = NULL;
 	char *name = MHD_basic_auth_get_username_password(connection, &password);
 	char from[INET6_ADDRSTRLEN + IF_NAMESIZE];
-	const HaHttpRequest request = {from, path,
-
-								   name, password, header(connection, "Accept"), connection};
+	const HaHttpRequest request = {from, path, name, password, header(connection, "Accept"), connection, acts};
 	const struct sockaddr *client =
 		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
 
@@ -246,11 +245,12 @@ on_request(void *self, struct MHD_Connection *connection, const char *path, cons
 	HaHttpAnswer *answer = &httpd->answer;
 	const char *length = header(connection, "Content-Length");
 	bool options = strcmp(method, "OPTIONS") == 0;
+	bool acts = strcmp(method, "POST") == 0 && header(connection, ACTION_HEADER)[0] != '\0';
 
 	(void) version, (void) body, (void) body_bytes;
 	answer->type = "text/plain; charset=utf-8";
 	answer->body[0] = '\0';
-	if (!options && strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0)
+	if (!options && !acts && strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0)
 		answer->code = MHD_HTTP_METHOD_NOT_ALLOWED;
 	else if (length[strspn(length, "0")] != '\0' || header(connection, "Transfer-Encoding")[0] != '\0')
 		answer->code = MHD_HTTP_BAD_REQUEST;
@@ -262,7 +262,7 @@ on_request(void *self, struct MHD_Connection *connection, const char *path, cons
 	else
 	{
 		note_use(httpd, connection);
-		ask_owner(httpd, connection, path);
+		ask_owner(httpd, connection, path, acts);
 		if (defer(httpd, connection))
 			return MHD_YES;
 	}

@@ -1,5 +1,5 @@
 /*
- * httpd.h: an HTTP server for GET, HEAD and OPTIONS, by libmicrohttpd, in the caller's thread.
+ * httpd.h: an HTTP server for GET, HEAD, OPTIONS and the page's own POST, by libmicrohttpd, in the caller's thread.
  *
  * All is bounded: connections, the size of a request's head, and idle time; a request with a body is refused. When all
  * places are taken, the connection that has gone longest without a request gives way, so slow clients can't keep a
@@ -26,6 +26,9 @@ typedef struct HaHttpRequest
 	const char *password; /* likewise */
 	const char *accept;	  /* the header; empty = none */
 	struct MHD_Connection *connection;
+
+	/* This is a POST with a header that a form cannot send, nor a script of another site. Any other POST is refused. */
+	bool acts;
 } HaHttpRequest;
 
 typedef struct HaHttpAnswer

@@ -96,25 +96,58 @@ ha_page_access_is_name(const char *name)
 	return name[0] != '\0' && name[strspn(name, NAME_CHARACTERS)] == '\0' && strlen(name) <= NAME_BYTES_MAX;
 }
 
-bool
-ha_page_access_set(HaPageAccess *access, const char *name, const char *hash, HaFault *fault)
+/* This function returns the offset of the line, or that of the end. */
+static size_t
+find_line(const char *logins, const char *name)
 {
-	char *line = access->logins;
-	size_t used;
+	const char *line = logins;
 
 	while (*line != '\0' && !(strncmp(line, name, strlen(name)) == 0 && line[strlen(name)] == ':'))
 		line += strcspn(line, "\n"), line += *line == '\n';
-	if (*line == '\0' && hash == NULL)
-		return ha_fault(fault, "run pg_haops page to list the logins", "the page has no login \"%s\"", name);
-	used = strcspn(line, "\n");
-	used += line[used] == '\n';
-	memmove(line, line + used, strlen(line + used) + 1);
-	used = strlen(access->logins);
-	if (hash != NULL && used + strlen(name) + strlen(hash) + strlen(":\n") >= sizeof(access->logins))
+	return (size_t) (line - logins);
+}
+
+static bool
+remove_line(HaPageAccess *access, const char *name)
+{
+	char *line = access->logins + find_line(access->logins, name);
+	size_t length = strcspn(line, "\n");
+
+	length += line[length] == '\n';
+	memmove(line, line + length, strlen(line + length) + 1);
+	return length > 0;
+}
+
+static bool
+add_line(HaPageAccess *access, const char *name, const char *value, HaFault *fault)
+{
+	size_t used = strlen(access->logins);
+
+	if (used + strlen(name) + strlen(value) + strlen(":\n") >= sizeof(access->logins))
 		return ha_fault(fault, "remove a login first", "the page has no room for another login");
-	if (hash != NULL)
-		snprintf(access->logins + used, sizeof(access->logins) - used, "%s:%s\n", name, hash);
+	snprintf(access->logins + used, sizeof(access->logins) - used, "%s:%s\n", name, value);
 	return true;
+}
+
+bool
+ha_page_access_set(HaPageAccess *access, const char *name, const char *hash, HaFault *fault)
+{
+	(void) remove_line(access, ha_path("#%s", name).text);
+	if (!remove_line(access, name) && hash == NULL)
+		return ha_fault(fault, "run pg_haops page to list the logins", "the page has no login \"%s\"", name);
+	return hash == NULL || add_line(access, name, hash, fault);
+}
+
+bool
+ha_page_access_make_operator(HaPageAccess *access, const char *name, HaFault *fault)
+{
+	return add_line(access, ha_path("#%s", name).text, "operator", fault);
+}
+
+bool
+ha_page_access_is_operator(const HaPageAccess *access, const char *name)
+{
+	return access->logins[find_line(access->logins, ha_path("#%s", name).text)] != '\0';
 }
 
 uint16_t

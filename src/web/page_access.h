@@ -1,6 +1,8 @@
 /*
  * page_access.h: the port and the logins of the page, as `pg_haops page` stores them: "#page PORT NAME:HASH ...".
  *
+ * An operator also has the word "#NAME:operator", which to the reader of passwords is a comment.
+ *
  * In a cluster that is a line of the cluster's settings, so every member gets it. It is no setting itself, because a
  * reload would write the hashes into the log. Until the cluster has such a line, the file of a single server counts.
  *
@@ -38,8 +40,11 @@ extern void ha_page_access_refresh(HaPageAccess *access, const char *data, bool 
 /* The line has no port if there is no login. */
 extern void ha_page_access_line(const HaPageAccess *access, char line[HA_PAGE_LOGINS_SIZE + 32]);
 
-/* A hash of NULL removes the login. */
+/* A hash of NULL removes the login. The login is no operator afterwards. */
 extern bool ha_page_access_set(HaPageAccess *access, const char *name, const char *hash, HaFault *fault);
+
+[[nodiscard]] extern bool ha_page_access_make_operator(HaPageAccess *access, const char *name, HaFault *fault);
+extern bool ha_page_access_is_operator(const HaPageAccess *access, const char *name);
 
 extern bool ha_page_access_is_name(const char *name);
 

@@ -97,9 +97,11 @@ read_parts(const HaPageReading *reading, Part *part)
 	for (uint32_t i = 0; i < ha_activity_table_count(reading->result.table); i++)
 	{
 		HaActivityRow row = ha_activity_table_row(reading->result.table, i);
+		bool is_of_no_database = row.label[HA_LABEL_DATABASE][0] == '\0'; /* Replay blocks readers in any. */
 
 		if (row.value[HA_LOCK_FIRST_MS] <= reading->period.to_ms &&
-			row.value[HA_LOCK_LAST_MS] >= reading->period.from_ms && ha_page_reading_covers(reading, &row))
+			row.value[HA_LOCK_LAST_MS] >= reading->period.from_ms &&
+			(is_of_no_database || ha_page_reading_covers(reading, &row)))
 			part[count++] = (Part){.id = row.id,
 								   .row = i,
 								   .key = {row.label[HA_LABEL_DATABASE], row.label[HA_LABEL_USER],

@@ -69,6 +69,9 @@ static const char sessions_js[] = {
 static const char tables_js[] = {
 #embed "src/web/page/tables.js"
 	, '\0'};
+static const char actions_js[] = {
+#embed "src/web/page/actions.js"
+	, '\0'};
 static const char activity_css[] = {
 #embed "src/web/page/activity.css"
 	, '\0'};
@@ -94,6 +97,7 @@ static const PageFile files[] = {
 	{"/views.js", SCRIPT, views_js},
 	{"/sessions.js", SCRIPT, sessions_js},
 	{"/tables.js", SCRIPT, tables_js},
+	{"/actions.js", SCRIPT, actions_js},
 	{"/activity.css", STYLE, activity_css},
 	{"/page.js", SCRIPT, page_js},
 };

@@ -32,8 +32,8 @@ ha_page_reading_query(HaPageReading *reading, const HaActivityQuery *query)
 	HaActivityQuery own = *query;
 
 	/* A name with an escaped character is left to ha_page_reading_covers(). */
-	if (own.labels == NULL && own.kind != HA_ACTIVITY_LOAD && reading->database != NULL &&
-		strchr(reading->database, '\\') == NULL)
+	if (own.labels == NULL && own.kind != HA_ACTIVITY_LOAD && own.kind != HA_ACTIVITY_LOCKS &&
+		reading->database != NULL && strchr(reading->database, '\\') == NULL)
 		own.labels = labels;
 	if (reading->statement != 0 && ha_activity_layout[query->kind].has_texts)
 	{

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "status/pure/repair_kind.h"
 #include "web/page_parts.h"
 
 #define FAILOVER_US (10 * 1000 * HA_US_PER_MS) /* after that, nobody leads */
@@ -226,8 +227,9 @@ alerts(const HaPage *page, bool trusted)
 	json_t *list = json_array();
 
 	for (Rows rows = {.page = page, .id = HA_SAMPLE_ALERT_LIST}; next(&rows);)
-		json_array_append_new(list,
-							  json_pack("{so so so so so so so so so}", "id", text_if(true, &rows, "id"), "level",
+	{
+		const HaRepairWords *repair = ha_repair_words(ha_repair_kind(cell(&rows, "repair")));
+		json_t *alert = json_pack("{so so so so so so so so so}", "id", text_if(true, &rows, "id"), "level",
 										text_if(true, &rows, "level"), "since",
 										ha_page_number(1000 * number(&rows, "since")), "text",
 										text_if(true, &rows, trusted ? "summary" : "rule"), "help",
@@ -235,7 +237,14 @@ alerts(const HaPage *page, bool trusted)
 										text_if(trusted, &rows, "summary_zh"), "help_zh",
 										text_if(trusted, &rows, "description_zh"), "statement",
 										text_if(trusted, &rows, "statement"), "database",
-										text_if(trusted, &rows, "database")));
+										text_if(trusted, &rows, "database"));
+
+		json_object_set_new(alert, "unknown_since", ha_page_number(1000 * number(&rows, "unknown_since")));
+		json_object_set_new(alert, "number", ha_page_number(number(&rows, "number")));
+		json_object_set_new(alert, "repair", ha_page_text(repair->action[HA_LANGUAGE_EN]));
+		json_object_set_new(alert, "repair_zh", ha_page_text(repair->action[HA_LANGUAGE_ZH]));
+		json_array_append_new(list, alert);
+	}
 	return list;
 }
 
@@ -375,7 +384,18 @@ why_no_rules(const HaPage *page)
 		return json_string("no_extension");
 	if (number(&rows, "monitor") == 0)
 		return json_string("monitor_off");
+	if (number(&rows, "rules") == 0)
+		return json_string("disabled");
 	return json_null();
+}
+
+/* This function names the members on which no rule can be evaluated. */
+static json_t *
+blind_members(const HaPage *page)
+{
+	Rows rows = {.page = page, .id = HA_SAMPLE_ALERTS};
+
+	return text_if(next(&rows), &rows, "blind");
 }
 
 /* The cluster may be well while its databases are not. */
@@ -468,6 +488,7 @@ ha_page_add_samples(const HaPage *page, bool trusted, json_t *now)
 							json_null() :
 							json_pack("{si sb}", "port", page->login_port, "tls", page->login_has_tls));
 	json_object_set_new(now, "unwatched", unwatched(page));
+	json_object_set_new(now, "blind", blind_members(page));
 	json_object_set_new(now, "no_rules", why_no_rules(page));
 	qualify_verdict(page, now);
 }

@@ -74,6 +74,15 @@ find_hash(const char *text, const char *name, char hash[CRYPT_OUTPUT_SIZE])
 	return false;
 }
 
+bool
+ha_passwords_is_from(const HaPasswords *passwords, const char *logins, const char *name)
+{
+	char used[CRYPT_OUTPUT_SIZE];
+	char own[CRYPT_OUTPUT_SIZE];
+
+	return find_hash(passwords->text, name, used) && find_hash(logins, name, own) && strcmp(used, own) == 0;
+}
+
 static bool
 verify(const char *text, const char *name, const char *password)
 {

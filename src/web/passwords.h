@@ -46,6 +46,9 @@ extern void ha_passwords_read(HaPasswords *passwords, const char *path, const ch
 /* This function makes a hash that every crypt(3) can check. It returns false without random bytes. */
 extern bool ha_passwords_hash(const char *password, char hash[HA_PASSWORDS_HASH_SIZE]);
 
+/* This function says whether the name's password is that of `logins`. The file comes first, and may have it too. */
+extern bool ha_passwords_is_from(const HaPasswords *passwords, const char *logins, const char *name);
+
 /* `from`: the client's address, not empty. */
 extern HaPasswordsAnswer
 ha_passwords_check(HaPasswords *passwords, const char *from, const char *name, const char *password);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "web/action.h"
 #include "web/page.h"
 #include "web/web.h"
 #include "web/web_json.h"
@@ -82,6 +83,25 @@ lets_in(Web *web, const HaHttpRequest *request, HaHttpAnswer *answer)
 	else if (found == HA_PASSWORDS_WRONG)
 		say(answer, 401, "a user name and password from pg_haops page or pg_haops.web_password_file are required");
 	return found == HA_PASSWORDS_RIGHT;
+}
+
+/* The caller has checked the password, if `trusted`. */
+static bool
+is_operator(const Web *web, const HaHttpRequest *request, bool trusted)
+{
+	return trusted && ha_page_access_is_operator(&web->access, request->name) &&
+		ha_passwords_is_from(&web->passwords, web->access.logins, request->name);
+}
+
+static void
+act(const Web *web, const HaHttpRequest *request, bool trusted, HaHttpAnswer *answer)
+{
+	if (!request->acts)
+		say(answer, 404, "this path takes only the requests of the page's buttons");
+	else if (!is_operator(web, request, trusted))
+		say(answer, 403, "only a login from pg_haops page NAME --operator can repair or silence an alert");
+	else
+		ha_action_answer(request, web->settings->data, answer);
 }
 
 static void
@@ -171,6 +191,7 @@ document(Web *web, const HaHttpRequest *request, bool trusted)
 		return ha_page_history(page, ha_clock_wall_us());
 	web->viewed_us = ha_clock_boot_us();
 	now = ha_page_now(page, web->settings->cluster, ha_clock_wall_us(), trusted);
+	json_object_set_new(now, "operator", json_boolean(is_operator(web, request, trusted)));
 	if (trusted && view != NULL && strcmp(view, "running") == 0)
 		ha_page_add_running(page, now);
 	return now;
@@ -188,6 +209,8 @@ tell(Web *web, const HaHttpRequest *request, unsigned part, bool trusted, HaHttp
 		answer->code = 200;
 		snprintf(answer->body, sizeof(answer->body), "%s", file);
 	}
+	else if (strcmp(path, "/act.json") == 0)
+		act(web, request, trusted, answer);
 	else if (strcmp(path, "/metrics") == 0)
 		tell_metrics(web, answer);
 	else if (strcmp(path, "/activity.json") == 0)
@@ -217,7 +240,7 @@ part_of(const Web *web, const HaHttpRequest *request, HaHealth health)
 	if (strcmp(path, "/cluster") == 0 || strcmp(path, "/history") == 0)
 		return HA_WEB_CLUSTER;
 	if (strcmp(path, "/now.json") == 0 || strcmp(path, "/history.json") == 0 || strcmp(path, "/activity.json") == 0 ||
-		ha_page_file(path, &type) != NULL)
+		strcmp(path, "/act.json") == 0 || ha_page_file(path, &type) != NULL)
 		return HA_WEB_PAGE;
 	return 0;
 }

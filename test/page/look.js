@@ -157,7 +157,9 @@ async function look(url, pattern, picture, width, action) {
 	if (action === 'blocker') await clickToBlocker(page);
 	if (action === 'statement') await leaveAndReturn(page);
 	const views = action === 'views' && (await visitViews(page, picture));
-	if (picture && !views) await page.screenshot({ path: picture, fullPage: true });
+	const height = Number(process.env.PG_HAOPS_PICTURE_HEIGHT);
+	const clip = height ? { x: 0, y: 0, width: page.viewportSize().width, height } : undefined;
+	if (picture && !views) await page.screenshot({ path: picture, fullPage: true, clip });
 	const seen = await page.evaluate(async () => {
 		const painted = new Promise(done =>
 			new PerformanceObserver(list => list.getEntriesByName('first-contentful-paint').forEach(done)).observe({

@@ -438,6 +438,18 @@ sub session
 	return HaSession->new($self, $name, join(' ', map { "$_='$place{$_}'" } sort keys %place));
 }
 
+# From now on, every role may log in over this node's socket.
+sub trust_socket
+{
+	my ($self, $name) = @_;
+	my $rules = $self->data($name) . '/pg_hba.conf';
+	my $before = $self->sql($name, 'SELECT pg_conf_load_time()');
+
+	$self->run_ok('sed', '-i', '1i local all all trust', $rules);
+	$self->sql($name, 'SELECT pg_reload_conf()');
+	return $self->until_true(sub { $self->sql($name, 'SELECT pg_conf_load_time()') ne $before }, 'the rules are read');
+}
+
 sub log_of
 {
 	my ($self, $name) = @_;

@@ -24,7 +24,7 @@ const HaActivityLayout ha_activity_layout[HA_ACTIVITY_KINDS] = {
 								 HA_CONNECTION_DATABASE_OID, false},
 	[HA_ACTIVITY_TABLES] = {"tables", "<=>=", HA_HOUR_MS, HA_TABLE_DATABASE_OID + 1, HA_TABLE_DATABASE_OID, false},
 	[HA_ACTIVITY_LISTS] = {"lists", "", HA_HOUR_MS, HA_ACTIVITY_LABELS_MAX, 0, false},
-	[HA_ACTIVITY_RUNS] = {"runs", ">>>>>>>>>>>>>>", HA_DAY_MS, HA_RUN_HOLDER + 1, HA_RUN_DATABASE_OID, false, true,
+	[HA_ACTIVITY_RUNS] = {"runs", ">>>>>>>>>>>>>>", HA_DAY_MS, HA_RUN_REPAIR + 1, HA_RUN_DATABASE_OID, false, true,
 						  HA_RUN_AT_MS},
 	[HA_ACTIVITY_MACHINE] = {"machine", "++++++++++", HA_HOUR_MS, HA_MACHINE_OVERFLOWED + 1, 0, false},
 };

@@ -207,7 +207,8 @@ enum
 	HA_RUN_TRIGGER,
 	HA_RUN_COMPUTED, /* These columns of the filter are within expressions. */
 	HA_RUN_REMEDY,
-	HA_RUN_HOLDER /* This is the application, the prepared transaction or the slot that keeps dead rows. */
+	HA_RUN_HOLDER, /* This is the application, the prepared transaction or the slot that keeps dead rows. */
+	HA_RUN_REPAIR
 };
 
 enum

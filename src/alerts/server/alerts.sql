@@ -286,7 +286,11 @@ CREATE TABLE haops_internal.alert (
 	summary_zh text,
 	summary_en text,
 	worst jsonb,
-	description_zh text);
+	description_zh text,
+	number bigint,
+	repair text);
+CREATE SEQUENCE haops_internal.alert_number;
+COMMENT ON SEQUENCE haops_internal.alert_number IS 'numbers the alerts as they fire';
 CREATE INDEX alert_present ON haops_internal.alert (rule) WHERE ended_at IS NULL;
 CREATE INDEX alert_past ON haops_internal.alert (ended_at) WHERE ended_at IS NOT NULL;
 COMMENT ON TABLE haops_internal.alert IS
@@ -322,6 +326,8 @@ COMMENT ON COLUMN haops_internal.alert.suppressed_by IS
 COMMENT ON COLUMN haops_internal.alert.definition IS
 'hash of the rule''s query and threshold when the alert began';
 COMMENT ON COLUMN haops_internal.alert.reason IS 'why it ended, when its condition still held';
+COMMENT ON COLUMN haops_internal.alert.number IS 'as in haops.alerts';
+COMMENT ON COLUMN haops_internal.alert.repair IS 'the label repair, if the query of a default rule has returned it';
 
 CREATE TABLE haops.alert_notification (
 	alert_id text NOT NULL,
@@ -395,7 +401,8 @@ CREATE VIEW haops.alerts AS
 		haops_internal.with_statements(e.description, pg_catalog.now()) AS description, e.alert_id,
 		(SELECT 'cannot be sent: this server has no usable channel; add one with pg_haops channel add'
 			WHERE NOT pg_catalog.pg_is_in_recovery()
-			AND NOT EXISTS (SELECT FROM haops_internal.alert_channels() c WHERE c.state <> 'unusable')) AS note
+			AND NOT EXISTS (SELECT FROM haops_internal.alert_channels() c WHERE c.state <> 'unusable')) AS note,
+		e.number, pg_catalog.split_part(e.repair, ' ', 1) AS repair
 	FROM haops_internal.alert e
 	WHERE e.ended_at IS NULL AND (e.fired_at IS NOT NULL OR e.unknown_since IS NULL)
 		AND (SELECT pg_catalog.count(*) FROM haops_internal.alert_channels()) >= 0; -- it warns without the library
@@ -417,6 +424,8 @@ COMMENT ON COLUMN haops.alerts.unknown_since IS 'since when the rule could not b
 COMMENT ON COLUMN haops.alerts.description IS 'what it means and what to do';
 COMMENT ON COLUMN haops.alerts.note IS 'a warning if this server has no usable channel';
 COMMENT ON COLUMN haops.alerts.alert_id IS 'as in haops.alert_notification';
+COMMENT ON COLUMN haops.alerts.number IS 'short id for haops.fix() and the program; NULL: it has not fired yet';
+COMMENT ON COLUMN haops.alerts.repair IS 'the kind of repair that haops.fix() would run; NULL: there is none';
 
 CREATE FUNCTION haops_internal.warn_outside_alert_database() RETURNS boolean
 LANGUAGE plpgsql STABLE STRICT PARALLEL RESTRICTED

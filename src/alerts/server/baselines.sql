@@ -75,7 +75,8 @@ CREATE VIEW haops_internal.regression_alert AS
 		coalesce(haops_internal.remedy_in(r.database, c.remedy),
 			format('SELECT at, ms, plan FROM haops.run_history() WHERE queryid = %s;', r.queryid))
 			AS remedy,
-		coalesce(c.cause, 'The cause is unknown.') AS cause, coalesce(c.cause_zh, '原因不明。') AS cause_zh
+		coalesce(c.cause, 'The cause is unknown.') AS cause, coalesce(c.cause_zh, '原因不明。') AS cause_zh,
+		c.repair
 	FROM CAST(current_setting('pg_haops.statements_interval', true) AS interval) AS every,
 		haops_internal.baseline_end('statement_regression', 3 * every) AS baseline_to,
 		haops_internal.regressions(every, baseline_to) r
@@ -94,7 +95,7 @@ CREATE VIEW haops_internal.slowdown_alert AS
 		coalesce(s.application, '-') AS application, s.what, s.what_zh, s.cause,
 		s.cause_zh, coalesce(haops_internal.remedy_in(s.database, s.remedy),
 			'SELECT load, wait_event, application, query FROM haops.session_history(now() - interval ''5 min'') '
-			'LIMIT 10;') AS remedy, s.subject
+			'LIMIT 10;') AS remedy, s.subject, s.repair
 	FROM greatest(current_setting('pg_haops.statements_interval', true)::interval, '1 s') AS every,
 		haops_internal.all_slowdowns(now() - 2 * every, 'infinity',
 			haops_internal.baseline_end('database_slow', 3 * every)) s
@@ -125,7 +126,7 @@ CREATE VIEW haops_internal.slow_statement_alert AS
 		coalesce(c.cause, 'The cause is unknown.') AS cause, coalesce(c.cause_zh, '原因不明。') AS cause_zh,
 		coalesce(haops_internal.remedy_in(s.database, c.remedy),
 			format('SELECT at, ms, plan, query FROM haops.run_history() WHERE queryid = %s;', s.queryid))
-				AS remedy
+				AS remedy, c.repair
 	FROM (SELECT * FROM slowest WHERE is_new IS NOT true OR queryid IN (TABLE called EXCEPT TABLE nightly) OFFSET 0) s
 	LEFT JOIN haops_internal.statement_cause(CASE WHEN is_slow THEN now() - interval '20 min' END, 'infinity',
 		s.database, s.queryid, false) c ON true;
@@ -250,7 +251,8 @@ CREATE VIEW haops_internal.error_alert AS
 		concat(CASE WHEN sqlstate ^@ '28' THEN '来源：' ELSE '语句：' END, haops_internal.statement_label(b.id), '。',
 			coalesce(c.cause_zh, '当时的 DDL：queryid=' || d.id)) AS cause_zh,
 		coalesce(haops_internal.remedy_in(database, c.remedy),
-			'SELECT errors, sqlstate, message, application, query FROM haops.error_history() LIMIT 10;') AS remedy
+			'SELECT errors, sqlstate, message, application, query FROM haops.error_history() LIMIT 10;') AS remedy,
+		c.repair
 	FROM haops_internal.baseline_end('error_burst', '2 min') AS baseline_to, haops_internal.error_bursts(baseline_to) b
 	LEFT JOIN haops_internal.statement_cause(CASE sqlstate WHEN '57014' THEN baseline_to - interval '1 min' END,
 		'infinity', database, b.id, true) c ON true

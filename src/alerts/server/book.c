@@ -6,6 +6,7 @@
 #include <inttypes.h>
 
 #include "alerts/server/book.h"
+#include "status/pure/repair_kind.h"
 #include "notify/pure/rule_traits.h"
 
 #include "alerts/server/part.h"
@@ -21,6 +22,8 @@
 
 #define RULE_ALERTS_MAX 1000 /* of one rule, with those that are kept firing */
 #define STATEMENT_MARKER "queryid="
+
+int64 (*ha_book_repaired_callback)(const char *alert_id);
 
 static HTAB *book = NULL; /* NULL = forgotten */
 static MemoryContext memory = NULL;
@@ -248,6 +251,20 @@ seen_of(const HaFinding *finding, const HaAlertEntry *entry)
 		HA_SEEN_FALSE;
 }
 
+/* An operator may write a rule's labels, and a member of haops_alerts its query. Neither may choose a repair. */
+static const char *
+repair_of(const HaAlertEntry *entry, const HaRule *rule)
+{
+	for (int i = 0; i < rule->label_count; i++)
+	{
+		if (strcmp(rule->label[i].name, HA_REPAIR_LABEL) == 0)
+			return "";
+	}
+	if (!rule->has_default_query)
+		return "";
+	return ha_book_label(entry, HA_REPAIR_LABEL);
+}
+
 static void
 take_finding(HaAlertEntry *entry, const HaResult *result, HaFinding finding, const char *leader)
 {
@@ -260,6 +277,7 @@ take_finding(HaAlertEntry *entry, const HaResult *result, HaFinding finding, con
 	entry->finding.level = finding.level;
 	entry->finding.since_us = finding.since_us;
 	entry->changed |= ha_book_replace(entry, &entry->finding.value, finding.value);
+	entry->changed |= ha_book_replace(entry, &entry->repair, repair_of(entry, rule));
 	entry->changed |= ha_book_replace(entry, &entry->definition, rule->definition);
 	entry->changed |= ha_book_replace(entry, &entry->summary,
 									  ha_finding_words(rule, &finding, leader, rule->summary[language], language,
@@ -486,6 +504,7 @@ ha_book_page_alert(HaBookPage *page, const HaAlertEntry *entry, int64 ended_us, 
 	ha_book_json(json, "summary_zh", entry->summary_zh);
 	ha_book_json(json, "description", entry->description);
 	ha_book_json(json, "description_zh", entry->description_zh);
+	ha_book_json(json, "repair", entry->repair);
 	ha_book_json(json, "suppressed_by", entry->suppressed);
 	ha_book_json(json, "definition", entry->definition);
 	ha_book_json(json, "reason", reasons[reason][HA_LANGUAGE_EN]);
@@ -522,29 +541,54 @@ names_a_channel(const HaBookPage *page, const HaRule *rule)
 	return false;
 }
 
+/* A repair that has not helped starts the time anew. */
+static bool
+is_due_on(const HaChannelView *channel, const HaBookPage *page, const HaAlertEntry *entry)
+{
+	return channel->escalate_after_s == 0 ||
+		page->now_us - Max(entry->fired_us, ha_book_repaired_callback(entry->id)) >=
+		channel->escalate_after_s * USECS_PER_SEC;
+}
+
+static bool
+is_due_on_named(const char *name, const HaBookPage *page, const HaAlertEntry *entry)
+{
+	for (uint32 i = 0; i < page->channels->count; i++)
+	{
+		if (strcmp(page->channels->channel[i].name, name) == 0)
+			return is_due_on(&page->channels->channel[i], page, entry);
+	}
+	return true;
+}
+
 /* Those that the rule names; all that take the severity if it names none, or only such as are gone. */
 static void
-add_channels(StringInfo json, const HaBookPage *page, const HaRule *rule, HaSeverity severity)
+add_channels(StringInfo json, const HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule)
 {
 	bool all = rule->all_channels || (rule->channels.count > 0 && !names_a_channel(page, rule));
 
 	for (uint32 i = 0; all && i < page->channels->count; i++)
 	{
-		if (severity >= page->channels->channel[i].severity)
-			ha_book_json(json, NULL, page->channels->channel[i].name);
+		const HaChannelView *channel = &page->channels->channel[i];
+
+		if (entry->severity >= channel->severity && is_due_on(channel, page, entry))
+			ha_book_json(json, NULL, channel->name);
 	}
 	for (int i = 0; i < rule->channels.count; i++)
-		ha_book_json(json, NULL, rule->channels.word[i]);
+	{
+		if (is_due_on_named(rule->channels.word[i], page, entry))
+			ha_book_json(json, NULL, rule->channels.word[i]);
+	}
 }
 
 uint32
-ha_book_page_audience(const HaBookPage *page, const HaRule *rule, HaSeverity severity)
+ha_book_page_audience(const HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule)
 {
 	StringInfoData names;
 	uint32 hash;
 
 	initStringInfo(&names);
-	add_channels(&names, page, rule, severity);
+	add_channels(&names, page, entry, rule);
 	hash = hash_bytes((const unsigned char *) names.data, names.len);
 	pfree(names.data);
 	return hash != 0 ? hash : 1;
@@ -619,7 +663,7 @@ ha_book_page_notification(HaBookPage *page, const HaAlertEntry *entry, const HaR
 	StringInfo json = begin_notification(page, entry, catches_up ? "untold" : kinds[kind]);
 
 	appendStringInfoString(json, ",\"channels\":[");
-	add_channels(json, page, rule, entry->severity);
+	add_channels(json, page, entry, rule);
 	appendStringInfoString(json, "],\"content\":{");
 	ha_book_json(json, "severity", ha_rule_severity_name(entry->severity));
 	ha_book_json(json, "rule", entry->rule);

@@ -40,6 +40,7 @@ typedef struct HaAlertEntry
 	char *summary_zh; /* both NULL until this worker has evaluated it */
 	char *summary;	  /* in pg_haops.language */
 	char *description;
+	char *repair;	  /* NULL until this worker has evaluated it; empty = none */
 	char *suppressed;
 	HaSeen seen;	 /* at its last evaluation */
 	bool evaluated;	 /* in this round */
@@ -49,6 +50,9 @@ typedef struct HaAlertEntry
 	bool of_member;	 /* its label node has named a member */
 	bool displaced;	 /* nothing is known of it, and a new one needs its place */
 } HaAlertEntry;
+
+/* This says when a repair of the alert was last running, or 0. It is set in _PG_init. */
+extern int64 (*ha_book_repaired_callback)(const char *alert_id);
 
 /* Forgets the memory; the next round reads the table. */
 extern void ha_book_forget(void);
@@ -123,7 +127,7 @@ extern void ha_book_page_dropped(HaBookPage *page, const HaAlertEntry *entry);
 extern void ha_book_page_write(HaBookPage *page);
 
 /* A hash of the channels that take such an alert; never 0. */
-extern uint32 ha_book_page_audience(const HaBookPage *page, const HaRule *rule, HaSeverity severity);
+extern uint32 ha_book_page_audience(const HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule);
 
 /* That it fires; with `catches_up` only to channels that have no notification of it. */
 extern void ha_book_page_notification(HaBookPage *page, const HaAlertEntry *entry, const HaRule *rule,

@@ -23,7 +23,7 @@ BEGIN
 
 	INSERT INTO haops_internal.alert AS e (alert_id, fingerprint, rule, labels, severity, state, since, starts_at,
 		fired_at, ended_at, notified_at, unknown_since, transition, value, summary, description, suppressed_by,
-		definition, reason, summary_zh, summary_en, worst, description_zh)
+		definition, reason, summary_zh, summary_en, worst, description_zh, number, repair)
 	SELECT r.alert_id, r.fingerprint, r.rule, r.labels, r.severity, r.state, haops_internal.alert_time(r.since_us),
 		haops_internal.alert_time(r.starts_us), haops_internal.alert_time(r.fired_us),
 		haops_internal.alert_time(r.ended_us), haops_internal.alert_time(r.notified_us),
@@ -33,17 +33,20 @@ BEGIN
 		CASE WHEN a.alert_id IS NULL THEN NULL WHEN (a.severity, a.value) = (r.severity, r.value) THEN a.worst
 			WHEN haops_internal.alert_rank(r.rule, w.worst ->> 'severity', w.worst ->> 'value')
 				> haops_internal.alert_rank(r.rule, r.severity, r.value) THEN w.worst END,
-		coalesce(r.description_zh, a.description_zh)
+		coalesce(r.description_zh, a.description_zh),
+		coalesce(a.number, CASE WHEN r.fired_us <> 0 THEN nextval('haops_internal.alert_number') END),
+		nullif(coalesce(r.repair, a.repair), '')
 	FROM jsonb_to_recordset(round -> 'alerts') AS r (alert_id text, fingerprint text, rule text, labels jsonb,
 		severity text, state text, since_us bigint, starts_us bigint, fired_us bigint, ended_us bigint,
 		notified_us bigint, unknown_since_us bigint, transition integer, value text, summary text, description text,
-		suppressed_by text, definition text, reason text, summary_zh text, summary_en text, description_zh text)
+		suppressed_by text, definition text, reason text, summary_zh text, summary_en text, description_zh text,
+		repair text)
 	LEFT JOIN LATERAL (SELECT * FROM haops_internal.alert WHERE alert_id = r.alert_id OFFSET 0) a ON true
 	CROSS JOIN LATERAL (SELECT coalesce(a.worst, jsonb_build_object('severity', a.severity, 'value', a.value,
 		'labels', a.labels, 'summary', a.summary, 'summary_zh', a.summary_zh))) AS w (worst)
 	ON CONFLICT (alert_id) DO UPDATE SET (alert_id, fingerprint, rule, labels, severity, state, since, starts_at,
 		fired_at, ended_at, notified_at, unknown_since, transition, value, summary, description, suppressed_by,
-		definition, reason, summary_zh, summary_en, worst, description_zh) = ROW(excluded.*);
+		definition, reason, summary_zh, summary_en, worst, description_zh, number, repair) = ROW(excluded.*);
 
 	-- A channel is told when it has a notification of the present severity.
 	-- To one that has none, the alert begins; to those that have, the end
@@ -51,7 +54,10 @@ BEGIN
 	INSERT INTO haops.alert_notification (alert_id, transition, channel, kind, severity, content)
 	SELECT r.alert_id, r.transition, c.channel, CASE WHEN told.content IS NULL THEN 'firing'
 			WHEN r.kind <> 'untold' THEN r.kind WHEN told.severity = 'critical' THEN 'eased' ELSE 'firing' END,
-		r.severity, CASE WHEN r.kind <> 'resolved' THEN r.content ELSE told.content || r.content
+		r.severity, CASE WHEN r.kind <> 'resolved' THEN r.content || (
+				SELECT jsonb_build_object('number', max(a.number), 'repair', split_part(max(a.repair), ' ', 1))
+				FROM haops_internal.alert a WHERE a.alert_id = r.alert_id)
+			ELSE told.content || r.content
 			|| jsonb_strip_nulls(jsonb_build_object('summary', told.content -> 'last_seen'))
 			|| jsonb_build_object('labels', told.content -> 'labels', 'zh',
 				(told.content -> 'zh') || (r.content -> 'zh')

@@ -259,7 +259,7 @@ has_new_cause(const HaAlertEntry *entry, const HaRule *rule, int64 now_us)
 static bool
 tell(HaBookPage *page, HaAlertEntry *entry, const HaRule *rule, HaNotify notify)
 {
-	uint32 audience = ha_book_page_audience(page, rule, entry->severity);
+	uint32 audience = ha_book_page_audience(page, entry, rule);
 	bool stands = entry->seen == HA_SEEN_UNKNOWN && entry->evaluated; /* its rule runs, and can't say that it is over */
 	HaNotificationKind kind;
 

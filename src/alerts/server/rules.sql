@@ -158,6 +158,7 @@ SELECT haops_internal.add_default_rule('slot_unread', threshold => 1073741824, e
 	inhibited_by => '{slot_in_danger, slot_lost}', equal_labels => '{slot}',
 	remedy => 'TABLE haops_brief.replication_slots;', query =>
 	$$SELECT (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS slot_on,
+		haops_internal.slot_repair(s.slot) AS repair,
 		s.slot, s.retained_bytes AS value FROM haops.replication_slots s WHERE s.slot !~
 		'^(pg_haops(_|$)|local_|haops_backup$)' AND s.state <> 'unused' AND (s.slot NOT IN (
 			SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_unread') OR s.slot IN (
@@ -173,6 +174,7 @@ SELECT haops_internal.add_default_rule('slot_in_danger', threshold => 0, critica
 	keep_firing_for => '2 min', every => '30 s', identified_by => '{slot}', inhibited_by => '{slot_lost}',
 	equal_labels => '{slot}', remedy => 'TABLE haops_brief.replication_slots;', query =>
 	$$SELECT (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS slot_on,
+		haops_internal.slot_repair(s.slot) AS repair,
 		s.slot, CASE s.state WHEN 'losing' THEN 100 WHEN 'near' THEN 100.0 * s.retained_bytes /
 		(s.retained_bytes + s.safe_bytes) END AS value FROM haops.replication_slots s WHERE s.slot !~
 		'^(pg_haops(_|$)|local_|haops_backup$)' AND s.state IN ('near', 'losing', 'lost')$$,
@@ -185,6 +187,7 @@ SELECT haops_internal.add_default_rule('slot_in_danger', threshold => 0, critica
 SELECT haops_internal.add_default_rule('slot_lost', severity => 'critical', keep_firing_for => '1 min', every => '30 s',
 	identified_by => '{slot}', remedy => 'TABLE haops_brief.replication_slots;', query =>
 	$$SELECT (SELECT c.member FROM haops.cluster c WHERE c.this_server) AS slot_on,
+		haops_internal.slot_repair(s.slot) AS repair,
 		s.slot FROM haops.replication_slots s WHERE s.slot !~ '^(pg_haops(_|$)|local_|haops_backup$)' AND s.state =
 		'lost' AND (s.slot NOT IN (SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_lost')
 		OR s.slot IN (SELECT labels ->> 'slot' FROM haops.alerts WHERE rule = 'slot_lost' AND fired_at IS NOT NULL))$$,
@@ -199,7 +202,8 @@ SELECT haops_internal.add_default_rule('local_slot_unread', threshold => 1073741
 	unit => 'bytes', pending_for => '5 min', keep_firing_for => '2 min', every => '1 min', evaluate_on => 'every node',
 	identified_by => '{slot}', inhibited_by => '{local_slot_lost}', equal_labels => '{node, slot}',
 	remedy => 'TABLE haops_brief.replication_slots;', query =>
-	$$SELECT s.slot, CASE WHEN s.slot ~ '^local_' OR pg_is_in_recovery() AND NOT haops_internal.slot_is_copied(s.slot)
+	$$SELECT s.slot, haops_internal.slot_repair(s.slot) AS repair,
+		CASE WHEN s.slot ~ '^local_' OR pg_is_in_recovery() AND NOT haops_internal.slot_is_copied(s.slot)
 		OR s.slot IN (SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_unread' AND here)
 		OR s.retained_bytes <= (SELECT coalesce(r.end_threshold, r.threshold) FROM haops.alert_rule r
 			WHERE r.name = 'local_slot_unread') THEN s.retained_bytes END AS value FROM haops.replication_slots s
@@ -214,7 +218,8 @@ SELECT haops_internal.add_default_rule('local_slot_unread', threshold => 1073741
 SELECT haops_internal.add_default_rule('local_slot_lost', severity => 'critical', threshold => 0,
 	keep_firing_for => '1 min', every => '30 s', evaluate_on => 'every node', identified_by => '{slot}',
 	remedy => 'TABLE haops_brief.replication_slots;', query =>
-	$$SELECT s.slot, CASE WHEN s.slot ~ '^local_' OR pg_is_in_recovery() AND NOT haops_internal.slot_is_copied(s.slot)
+	$$SELECT s.slot, haops_internal.slot_repair(s.slot) AS repair,
+		CASE WHEN s.slot ~ '^local_' OR pg_is_in_recovery() AND NOT haops_internal.slot_is_copied(s.slot)
 		OR s.slot IN (SELECT slot FROM haops_internal.alert_slot WHERE rule = 'local_slot_lost' AND here)
 		THEN 1 END AS value FROM haops.replication_slots s
 		WHERE s.slot !~ '^(pg_haops(_|$)|haops_backup$)' AND s.state = 'lost'$$,

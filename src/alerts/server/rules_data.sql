@@ -6,7 +6,8 @@ SELECT haops_internal.add_default_rule('connections_used', threshold => 80, crit
 	$$SELECT least(c.used, c."limit") AS used, c."limit", least(c.percent, 100) AS value,
 		CASE WHEN c.used >= c."limit" THEN 'clients are refused' ELSE
 		(c."limit" - c.used) || ' left' END AS rest, CASE WHEN c.used >= c."limit" THEN '新连接被拒绝' ELSE '剩余 ' ||
-		(c."limit" - c.used) END AS rest_zh, haops_internal.top_applications(c.scope, c.name) AS applications
+		(c."limit" - c.used) END AS rest_zh, haops_internal.top_applications(c.scope, c.name) AS applications,
+		haops_internal.connections_repair(c.scope, c.name, c.used) AS repair
 		FROM haops.connections c WHERE c.scope = 'server'$$,
 	summary => '{node}: {used} of {limit} connections used, {rest}',
 	description => 'Most connections, by application (user): {applications}. Many idle sessions suggest an oversized '
@@ -20,7 +21,8 @@ SELECT haops_internal.add_default_rule('connection_limit', threshold => 80, crit
 	$$SELECT c.scope, CASE c.scope WHEN 'role' THEN '角色' ELSE '数据库' END AS scope_zh,
 		CASE c.scope WHEN 'role' THEN c.name ELSE '' END AS username,
 		CASE c.scope WHEN 'role' THEN '' ELSE c.name END AS database,
-		c.name, c.used, c."limit", c.percent AS value, haops_internal.top_applications(c.scope, c.name) AS applications
+		c.name, c.used, c."limit", c.percent AS value, haops_internal.top_applications(c.scope, c.name) AS applications,
+		haops_internal.connections_repair(c.scope, c.name, c.used) AS repair
 		FROM haops.connections c WHERE c.scope <> 'server' AND (c."limit" > 0 OR c."limit" = 0 AND c.used > 0)$$,
 	summary => '{node}: {scope} {name} uses {used} of its {limit} connections',
 	description => 'This {scope} has a CONNECTION LIMIT. At the limit its clients are refused. Most connections, by '
@@ -30,7 +32,7 @@ SELECT haops_internal.add_default_rule('connection_limit', threshold => 80, crit
 SELECT haops_internal.add_default_rule('lock_wait', threshold => 60, critical_threshold => 300, end_threshold => 15,
 	unit => 'seconds', keep_firing_for => '30 s', evaluate_on => 'every node', identified_by => '{database, username}',
 	inhibited_by => '{prepared_transaction}', equal_labels => '{session}', remedy => '{remedy};', query =>
-	$$SELECT database, username, session, application, target, blocked, value, since, remedy, cause, cause_zh,
+	$$SELECT database, username, session, application, target, blocked, value, since, remedy, cause, cause_zh, repair,
 		CASE WHEN prepared THEN 'prepared transaction' ELSE 'session' END AS kind,
 		CASE WHEN prepared THEN '预备事务' ELSE '会话' END AS kind_zh
 		FROM haops_internal.lock_alert WHERE haops_internal.needs_monitor()$$,
@@ -98,7 +100,7 @@ SELECT haops_internal.add_default_rule('idle_in_transaction', threshold => 300, 
 		coalesce(nullif(t.application, ''), '-') AS application, coalesce(t.client, '[local]') AS client,
 		CASE t.application WHEN 'pg_dump' THEN 'pg_dump session' ELSE 'session' END AS kind,
 		CASE t.application WHEN 'pg_dump' THEN 'pg_dump 会话' ELSE '会话' END AS kind_zh,
-		now() - t.state_age AS since,
+		now() - t.state_age AS since, haops_internal.session_repair('idle', t.pid) AS repair,
 		coalesce(CASE WHEN t.application IS DISTINCT FROM 'pg_dump' THEN r.statement END,
 			'TABLE haops_brief.horizon') AS remedy
 		FROM (SELECT *, row_number() OVER (ORDER BY state_age DESC) AS place FROM (
@@ -146,7 +148,8 @@ SELECT haops_internal.add_default_rule('prepared_transaction', threshold => 300,
 	query =>
 	$$SELECT CASE WHEN t.gid ~ '^[0-9]+$' THEN 'gid ' ELSE '' END || coalesce(nullif(t.gid, ''), '-') AS session,
 		t.database, extract(epoch FROM t.xact_age)::int AS value, now() - t.xact_age AS
-		since FROM haops.long_transactions t WHERE t.gid IS NOT NULL$$,
+		since, haops_internal.prepared_repair(t.gid) AS repair
+		FROM haops.long_transactions t WHERE t.gid IS NOT NULL$$,
 	summary => '{node}: prepared transaction {session} in {database} has been open for {value}',
 	description => 'Until COMMIT PREPARED or ROLLBACK PREPARED, the transaction holds its locks and prevents VACUUM '
 	'from removing dead rows, even across restarts. Check its transaction manager to decide which command to run.',
@@ -283,7 +286,10 @@ SELECT haops_internal.add_default_rule('table_bloat', threshold => 30, end_thres
 	remedy => 'TABLE haops_brief.table_bloat;', databases => '{*}', query =>
 	$$SELECT b.schema, b."table", pg_size_pretty(b.reclaimable_bytes) AS size,
 		CASE WHEN b.verdict <> 'uncertain' AND b.reclaimable_bytes > floor_bytes THEN b.reclaimable_percent
-		END AS value
+		END AS value,
+		CASE WHEN current_setting('server_version_num')::integer >= 190000
+			OR EXISTS (SELECT FROM pg_catalog.pg_extension WHERE extname = 'pg_repack')
+			THEN haops_internal.object_repair('bloat', b.relation) END AS repair
 		FROM haops_internal.table_bloat b, haops_internal.size_floor('bloat') AS floor_bytes
 		WHERE b.schema NOT IN ('haops', 'haops_internal') AND (b.reclaimable_bytes > floor_bytes
 			OR b.bytes > floor_bytes AND (b.verdict IS NULL OR b.unknown_partitions > 0))$$,
@@ -294,8 +300,9 @@ SELECT haops_internal.add_default_rule('table_bloat', threshold => 30, end_thres
 SELECT haops_internal.add_default_rule('invalid_index', threshold => 0, pending_for => '1 h',
 	keep_firing_for => '1 min', every => '2 min', identified_by => '{schema, index}',
 	remedy => 'TABLE haops_brief.invalid_indexes;', databases => '{*}', query =>
-	$$SELECT i.schema, i.index, CASE WHEN i.state NOT IN ('building', 'in progress') THEN 1 END AS value
-		FROM haops.invalid_indexes i WHERE i.schema NOT IN ('haops', 'haops_internal')$$,
+	$$SELECT i.schema, i.index, CASE WHEN i.state NOT IN ('building', 'in progress') THEN 1 END AS value,
+		haops_internal.object_repair(i.repair, i.index_relation) AS repair
+		FROM haops_internal.invalid_indexes i WHERE i.schema NOT IN ('haops', 'haops_internal')$$,
 	summary => '{node}: index {schema}.{index} in database {database} is not valid',
 	description => 'Queries cannot use the index, but it may slow down writes. haops.invalid_indexes shows the '
 	'statement that rebuilds or drops it.',

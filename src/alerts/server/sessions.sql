@@ -87,6 +87,19 @@ SET search_path = pg_catalog, pg_temp
 AS $$ SELECT remedy FROM haops_internal.blockers WHERE pid = blocker $$;
 COMMENT ON FUNCTION haops_internal.blocker_remedy(bigint) IS 'the statement that ends a blocker, if that is safe';
 
+CREATE FUNCTION haops_internal.yielding_waiter(blocker bigint, blocker_gid text,
+	OUT pid integer, OUT application text, OUT statement text) RETURNS SETOF record
+LANGUAGE sql VOLATILE PARALLEL RESTRICTED ROWS 1
+SET search_path = pg_catalog, pg_temp
+AS $$
+	SELECT a.pid, coalesce(nullif(a.application_name, ''), '-'), coalesce('queryid=' || a.query_id, '-')
+	FROM haops.lock_waits w JOIN pg_stat_activity a USING (pid)
+	WHERE w.lock_type = 'relation' AND (w.root_pid = $1 OR w.root_gid = $2) AND haops_internal.is_guarded(w.pid)
+	ORDER BY w.wait_age DESC LIMIT 1
+$$;
+COMMENT ON FUNCTION haops_internal.yielding_waiter(bigint, text) IS
+'the DDL that waits for a blocker under pg_haops.lock_guard';
+
 CREATE FUNCTION haops_internal.first_waiter(blocker bigint, blocker_gid text,
 	OUT pid integer, OUT queued bigint, OUT application text, OUT statement text) RETURNS SETOF record
 LANGUAGE sql VOLATILE PARALLEL RESTRICTED ROWS 1
@@ -95,6 +108,7 @@ AS $$
 	SELECT a.pid, count(*), coalesce(nullif(a.application_name, ''), '-'), coalesce('queryid=' || a.query_id, '-')
 	FROM haops.lock_waits w JOIN pg_stat_activity a ON a.pid = w.blocker_pid
 	WHERE w.blocker_waits_in_front AND w.lock_type = 'relation' AND (w.root_pid = $1 OR w.root_gid = $2)
+		AND NOT haops_internal.is_guarded(a.pid)
 	GROUP BY a.pid, a.application_name, a.query_id ORDER BY 2 DESC, 1 LIMIT 1
 $$;
 COMMENT ON FUNCTION haops_internal.first_waiter(bigint, text) IS
@@ -102,6 +116,7 @@ COMMENT ON FUNCTION haops_internal.first_waiter(bigint, text) IS
 
 -- After five seconds the waits of all victims add up. While a lock is held and nobody waits, its alert is unknown.
 -- Sessions that only queue behind a waiting one, such as a migration, go on when that is canceled, which loses nothing.
+-- That is the repair, unless the blocker is doing nothing.
 CREATE VIEW haops_internal.lock_alert AS
 	SELECT coalesce(b.database, '-') AS database, coalesce(u.username, b.username, '-') AS username,
 		CASE WHEN b.pid > 0 THEN b.pid::text WHEN b.gid ~ '^[0-9]+$' THEN 'gid ' || b.gid ELSE coalesce(b.gid, '-') END
@@ -115,21 +130,31 @@ CREATE VIEW haops_internal.lock_alert AS
 			'SELECT pg_cancel_backend(pid) FROM pg_stat_get_activity(' || q.pid || ') WHERE wait_event_type = ''Lock''',
 			'TABLE haops_brief.blockers') AS remedy,
 		coalesce('Session ' || q.pid || ' (application ' || q.application || ') waits first. Canceling it frees the '
-				|| 'sessions that only queue behind it (' || q.queued || '). It runs: ' || q.statement,
+				|| 'sessions that only queue behind it (' || q.queued || '); pg_haops.lock_guard = on lets them pass. '
+				|| 'It runs: ' || q.statement,
+			'Session ' || y.pid || ' (application ' || y.application || ') lets others pass, and continues when the '
+				|| 'lock is free. It runs: ' || y.statement,
 			'haops_brief.blockers shows what the lock holder is doing, and haops_brief.lock_history shows the sessions '
 			'that waited.') AS cause,
 		coalesce('其中 ' || q.queued || ' 个会话只是排在会话 ' || q.pid || '（应用 ' || q.application
-				|| '）之后，取消该会话即可恢复。其语句：' || q.statement,
-			'持锁者正在执行的操作见 haops_brief.blockers，等待过该锁的会话见 haops_brief.lock_history。') AS cause_zh
+				|| '）之后，取消该会话即可恢复；设置 pg_haops.lock_guard = on 可避免排队。其语句：' || q.statement,
+			'会话 ' || y.pid || '（应用 ' || y.application || '）正在让行，锁释放后将继续执行。其语句：' || y.statement,
+			'持锁者正在执行的操作见 haops_brief.blockers，等待过该锁的会话见 haops_brief.lock_history。') AS cause_zh,
+		coalesce((SELECT haops_internal.session_repair('blocker', a.pid) FROM pg_catalog.pg_stat_get_activity(b.pid) a
+				WHERE a.state ^@ 'idle in' AND a.state_change < now() - interval '10 s'),
+			haops_internal.session_repair('waiter', q.pid), haops_internal.session_repair('blocker', b.pid),
+			haops_internal.prepared_repair(b.gid)) AS repair
 	FROM haops_internal.blockings() b LEFT JOIN haops_internal.alert_user u USING (pid)
 	LEFT JOIN haops.alert_rule r ON r.name = 'lock_wait',
 		CAST(extract(epoch FROM greatest(b.last_wait - b.first_wait,
 			CASE WHEN b.last_wait - b.first_wait >= '5 s' THEN b.waits_total END)) AS integer) AS seconds
 	LEFT JOIN LATERAL (SELECT * FROM haops_internal.first_waiter(b.pid, b.gid) WHERE seconds > r.threshold OFFSET 0) q
 		ON true
+	LEFT JOIN LATERAL (SELECT * FROM haops_internal.yielding_waiter(b.pid, b.gid) WHERE seconds > r.threshold
+		OFFSET 0) y ON true
 	WHERE b.pid NOT IN (SELECT holder FROM haops_internal.spare_session);
 COMMENT ON VIEW haops_internal.lock_alert IS 'source of the rule lock_wait';
 GRANT SELECT ON haops_internal.alert_user, haops_internal.stalled_commit, haops_internal.spare_session,
 	haops_internal.lock_alert TO pg_monitor;
 GRANT EXECUTE ON FUNCTION haops_internal.spare_sessions(), haops_internal.blocker_remedy(bigint),
-	haops_internal.first_waiter(bigint, text) TO pg_monitor;
+	haops_internal.first_waiter(bigint, text), haops_internal.yielding_waiter(bigint, text) TO pg_monitor;

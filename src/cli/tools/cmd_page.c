@@ -17,14 +17,15 @@
 
 static HaReach reach = {.timeout_s = HA_REACH_TIMEOUT_S, .needs_sql = true, .allows_standalone = true};
 static bool removes;
+static bool is_operator;
 static long port;
 
-static const HaOption options[] = {HA_REACH_OPTIONS(reach),
-								   {"remove", HA_OPTION_FLAG, &removes, NULL,
-									"remove the login; without any the page is off"},
-								   {"port", HA_OPTION_NUMBER, &port, "PORT", "the page's own port (default: 8009)",
-									1024, 65000},
-								   {0}};
+static const HaOption options[] =
+	{HA_REACH_OPTIONS(reach),
+	 {"remove", HA_OPTION_FLAG, &removes, NULL, "remove the login; without any the page is off"},
+	 {"operator", HA_OPTION_FLAG, &is_operator, NULL, "let the login repair and silence alerts"},
+	 {"port", HA_OPTION_NUMBER, &port, "PORT", "the page's own port (default: 8009)", 1024, 65000},
+	 {0}};
 
 static const HaCommand command = {"page",
 								  "[NAME] [OPTION]...",
@@ -78,7 +79,14 @@ print_page(const HaPageSetup *page)
 			   place->answers ? "" : " (does not answer from here)");
 	printf("logins:");
 	for (const char *line = page->access.logins; *line != '\0'; line += strcspn(line, "\n"), line += *line == '\n')
-		printf(" %.*s", (int) strcspn(line, ":\n"), line);
+	{
+		HaPath name = ha_path("%.*s", (int) strcspn(line, ":\n"), line);
+
+		if (ha_page_access_is_name(name.text))
+			printf(" %s", name.text);
+		if (ha_page_access_is_operator(&page->access, name.text))
+			printf(" (operator)");
+	}
 	printf("\n");
 	fflush(stdout);
 	for (const HaPagePlace *place = page->place; place < page->place + page->count; place++)
@@ -126,6 +134,8 @@ run(const char *name, HaFault *fault)
 		!((removes || ask_password(name, hash, fault)) &&
 		  ha_page_access_set(&page.access, name, removes ? NULL : hash, fault)))
 		return false;
+	if (is_operator && !ha_page_access_make_operator(&page.access, name, fault))
+		return false;
 	if ((name != NULL || port != 0) && !ha_page_setup_store(&page, fault))
 		return false;
 	ha_page_setup_look(&page, name != NULL || port != 0);
@@ -148,6 +158,8 @@ ha_cmd_page(int argc, char **argv)
 		return ha_command_misuse(&command, "specify one name; the password is asked for, or read from standard input");
 	if (removes && (name == NULL || port != 0))
 		return ha_command_misuse(&command, "--remove needs the name of a login, and no --port");
+	if (is_operator && (name == NULL || removes))
+		return ha_command_misuse(&command, "--operator needs the name of a login, and no --remove");
 	if (name != NULL && !ha_page_access_is_name(name))
 		return ha_command_misuse(&command, "the name of a login must have 1 to 63 characters from a-z A-Z 0-9 . _ - @");
 	if (!ha_reach_open(&reach, &command, &code))

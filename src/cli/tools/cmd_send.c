@@ -85,7 +85,8 @@ describe(const char *directory, HaNotifierChannel *info)
 	}
 	info->type = channel.type;
 	info->severity = channel.severity;
-	info->events = channel.events;
+	info->events = channel.events && channel.escalate_after_s == 0; /* Nobody can attend to an event. */
+	info->escalate_after_s = channel.escalate_after_s;
 	info->resolved = channel.resolved;
 	memcpy(info->fallback, channel.fallback, sizeof(info->fallback));
 	info->fallback_after_s = channel.fallback_after_s;

@@ -11,6 +11,7 @@
 
 #include "access/xlog.h"
 #include "activity/server/replicate.h"
+#include "alerts/server/book.h"
 #include "alerts/server/shmem.h"
 #include "backup/server/drop_record.h"
 #include "backup/server/name_record.h"
@@ -32,8 +33,12 @@
 #include "inspect/server/shmem.h"
 #include "inspect/server/watch/board.h"
 #include "inspect/server/watch/watch.h"
+#include "migration/server/lock_guard.h"
+#include "migration/server/shmem.h"
 #include "notify/server/shmem.h"
 #include "rejoin/server/shmem.h"
+#include "repair/server/owners_code.h"
+#include "repair/server/shmem.h"
 #include "replication/server/cascade.h"
 #include "replication/server/shmem.h"
 #include "rows/server/worker_export.h"
@@ -90,12 +95,11 @@ PG_MODULE_MAGIC;
 extern PGDLLEXPORT void _PG_init(void);
 
 static const HaShmemPart *const shmem_parts[] = {
-	&ha_runtime_shmem_part,		  &ha_fence_shmem_part,		  &ha_replication_shmem_part,
-	&ha_settings_shmem_part,	  &ha_jobs_shmem_part,		  &ha_web_shmem_part,
-	&ha_rejoin_shmem_part,		  &ha_cluster_shmem_part,	  &ha_notify_shmem_part,
-	&ha_inspect_shmem_part,		  &ha_recorder_shmem_part,	  &ha_inbox_shmem_part,
-	&ha_watch_board_shmem_part,	  &ha_alerts_shmem_part,	  &ha_pooler_shmem_part,
-	&ha_crashed_tasks_shmem_part, &ha_name_record_shmem_part, NULL,
+	&ha_runtime_shmem_part,		&ha_fence_shmem_part,	  &ha_replication_shmem_part, &ha_settings_shmem_part,
+	&ha_jobs_shmem_part,		&ha_web_shmem_part,		  &ha_rejoin_shmem_part,	  &ha_cluster_shmem_part,
+	&ha_notify_shmem_part,		&ha_inspect_shmem_part,	  &ha_recorder_shmem_part,	  &ha_inbox_shmem_part,
+	&ha_watch_board_shmem_part, &ha_alerts_shmem_part,	  &ha_pooler_shmem_part,	  &ha_crashed_tasks_shmem_part,
+	&ha_name_record_shmem_part, &ha_migration_shmem_part, &ha_repair_shmem_part,	  NULL,
 };
 
 static const HaWalSubject *const wal_subjects[] = {
@@ -134,6 +138,8 @@ define_settings(void)
 	ha_ledger_define();
 	ha_orders_define();
 	ha_cascade_define();
+	ha_lock_guard_define();
+	ha_owners_code_define();
 	ha_web_define();
 	ha_relay_define();
 	ha_agent_process_define();
@@ -162,12 +168,14 @@ _PG_init(void)
 	ha_sampler_makers[HA_SAMPLE_LOCK_TREE] = ha_lock_trees_sheet;
 	ha_sampler_makers[HA_SAMPLE_DISK] = ha_filesystems_sheet;
 	ha_sampler_history_callback = ha_recorder_turn;
+	ha_book_repaired_callback = ha_repairs_last_us;
 	ha_gate_lease_callback = ha_web_board_lease;
 	ha_workers_callbacks = (HaWorkerCallbacks){ha_sessions_enlist_worker, ha_fence_keeps_records};
 	ha_preflight_install(ha_legacy_renew_files);
 	ha_shmem_install(shmem_parts, before_recovery);
 	ha_no_jit_install();
 	ha_ddl_hook_install();
+	ha_lock_guard_install();
 	ha_watch_install();
 	ha_transactions_install();
 	ha_hanging_statements_install();

@@ -3,6 +3,7 @@
  * and a line for each (see card.h).
  */
 #include <assert.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -27,7 +28,8 @@ static const struct
 	const char *eased;
 	const char *late;
 	const char *silence;
-	const char *why;
+	const char *repair;
+	const char *option; /* It makes a command speak this language. */
 	const char *several;
 	const char *some_closed;
 	const char *note;
@@ -37,10 +39,11 @@ static const struct
 } labels[2] = {
 	{"Since %s%s%s.", ", for ", "It lasted %s, until %s.", " The value is now %s.", " The condition has cleared.",
 	 " The problem may still exist: %s.", " The alert is no longer critical, but is still firing.",
-	 " This notification could not be delivered earlier.", "To silence", "known", "%u alerts: %u firing, %u resolved",
-	 ", %u closed", "%s, id %s, ", "sent by %s", " (%s, id %s)", " (it lasted %s, id %s)"},
+	 " This notification could not be delivered earlier.", "To silence", "To %s", "",
+	 "%u alerts: %u firing, %u resolved", ", %u closed", "%s, id %s, ", "sent by %s",
+	 " (%s, id %s)", " (it lasted %s, id %s)"},
 	{"始于 %s%s%s。", "，已持续 ", "持续了 %s，止于 %s。", "当前值为 %s。", "告警条件已解除。",
-	 "问题可能仍然存在：%s。", "告警已不再是严重级别，但尚未恢复。", "此通知之前未能送达。", "静默", "已知",
+	 "问题可能仍然存在：%s。", "告警已不再是严重级别，但尚未恢复。", "此通知之前未能送达。", "静默", "%s", " --language zh",
 	 "%u 条告警：%u 条触发，%u 条恢复", "，%u 条关闭", "%s，编号 %s，", "由 %s 发送", "（%s，编号 %s）",
 	 "（持续了 %s，编号 %s）"},
 };
@@ -103,29 +106,41 @@ is_plain(const char *words)
 	return *words == '\0';
 }
 
-/* It is pasted by a superuser, and others choose the labels: where one would need quoting, there is no such line. */
-static void
-add_silence(HaCard *card, const HaNotification *alert)
+typedef struct Command
 {
-	char bytes[sizeof(card->field[0].value)];
-	HaText text = ha_text(bytes, sizeof(bytes));
+	char text[64];
+} Command;
 
-	if (!is_plain(alert->rule) || ha_rule_has(alert->rule, HA_RULE_COMMITS_WAIT))
-		return;
-	ha_text_format(&text, "SELECT haops.silence('2 h', '%s', '{\"rule\": \"%s\"", labels[card->language].why,
-				   alert->rule);
-	for (uint32_t i = 0; i < alert->label_count; i++)
-	{
-		const HaNotificationLabel *label = &alert->label[i];
+static Command
+command_of(const HaNotification *alert, const char *verb, const char *options, HaLanguage language)
+{
+	Command command;
+	HaText text = ha_text(command.text, sizeof(command.text));
 
-		if (!is_plain(label->name) || !is_plain(label->value))
-			return;
-		if (strcmp(label->name, "rule") != 0 && strcmp(label->name, "severity") != 0) /* the alert's own count */
-			ha_text_format(&text, ", \"%s\": \"%s\"", label->name, label->value);
-	}
-	/* Who knows of a warning does not know that it has got worse. */
-	ha_text_add(&text, alert->severity == HA_SEVERITY_CRITICAL ? "}');" : ", \"severity\": \"!critical\"}');");
-	ha_card_add_field(card, labels[card->language].silence, text.cut ? "" : bytes);
+	ha_text_format(&text, "pg_haops %s %" PRId64 "%s%s", verb, alert->number, options, labels[language].option);
+	return command;
+}
+
+static bool
+has_repair(const HaNotification *alert)
+{
+	return alert->number > 0 && alert->repair != HA_REPAIR_NONE;
+}
+
+static void
+add_commands(HaCard *card, const HaNotification *alert)
+{
+	char bytes[sizeof(card->field[0].name)];
+	HaText name = ha_text(bytes, sizeof(bytes));
+	HaLanguage language = card->language;
+
+	ha_text_format(&name, labels[language].repair, ha_repair_words(alert->repair)->action[language]);
+	if (has_repair(alert))
+		ha_card_add_field(card, bytes, command_of(alert, "fix", "", language).text);
+	else
+		ha_card_add_remedy(card, alert->remedy);
+	if (alert->number > 0 && !ha_rule_has(alert->rule, HA_RULE_COMMITS_WAIT))
+		ha_card_add_field(card, labels[language].silence, command_of(alert, "silence", " --for 2h", language).text);
 }
 
 /* Lesser roles name labels: none may pass for a field of the card's own, such as the statement to run. */
@@ -159,9 +174,7 @@ add_advice(HaCard *card, const HaNotification *alert)
 	memcpy(card->link, alert->link, sizeof(card->link));
 	if (over)
 		return;
-	ha_card_add_remedy(card, alert->remedy);
-	if (alert->kind < HA_NOTIFICATION_EVENT)
-		add_silence(card, alert);
+	add_commands(card, alert);
 	snprintf(card->runbook, sizeof(card->runbook), "%s", alert->page);
 }
 
@@ -174,9 +187,14 @@ add_cause(HaText *line, const HaNotificationBatch *batch, const HaNotification *
 	const HaNotification *first = &batch->notification[0];
 	char bytes[HA_CARD_LINE_SIZE];
 	size_t room = CAUSES_BYTES / (batch->count > 1 ? batch->count - 1 : 1);
-	size_t remedy = strcmp(alert->remedy, first->remedy) != 0 ? strlen(alert->remedy) : 0;
+	Command fix = command_of(alert, "fix", "", language);
+	const char *command = alert->remedy;
+	size_t remedy;
 	HaText text;
 
+	if (has_repair(alert))
+		command = fix.text;
+	remedy = has_repair(first) || strcmp(command, first->remedy) != 0 ? strlen(command) : 0;
 	room = room < line->size - line->length ? room : line->size - line->length;
 	if (alert == first || ha_notification_is_over(alert) || room < CAUSE_BYTES_MIN)
 		return;
@@ -187,7 +205,7 @@ add_cause(HaText *line, const HaNotificationBatch *batch, const HaNotification *
 	ha_text_add(line, bytes);
 	ha_text_add(line, text.cut ? "…" : "");
 	if (remedy > 0)
-		ha_card_add_line_remedy(line, alert->remedy, language);
+		ha_card_add_line_remedy(line, command, language);
 }
 
 static void

@@ -1,6 +1,7 @@
 /*
  * link.c: see link.h.
  */
+#include <inttypes.h>
 #include <string.h>
 
 #include "notify/pure/card.h"
@@ -37,6 +38,8 @@ set_link(HaNotification *alert, const char *address, int64_t wall_us)
 	ha_text_add(&text, address);
 	add_minute(&text, "/?from=", alert->starts_us - MARGIN_US);
 	add_minute(&text, "&to=", (until_us > alert->starts_us ? until_us : alert->starts_us) + MARGIN_US);
+	if (alert->number > 0 && !ha_notification_is_over(alert))
+		ha_text_format(&text, "&alert=%" PRId64, alert->number);
 	if (alert->queryid[0] == '\0')
 		return;
 	add_argument(&text, "&statement=", alert->queryid);

@@ -9,6 +9,7 @@
 #ifndef HA_NOTIFY_PURE_NOTIFICATION_H
 #define HA_NOTIFY_PURE_NOTIFICATION_H
 
+#include "status/pure/repair_kind.h"
 #include "status/pure/cluster_event.h"
 
 typedef enum HaNotificationKind
@@ -45,6 +46,8 @@ typedef struct HaNotification
 	char summary[256];
 	char description[768];
 	char remedy[256];					  /* a statement or command to copy, empty = none */
+	int64_t number; /* of the alert, for pg_haops fix and silence; 0 = none */
+	HaRepairKind repair;
 	char value[32];						  /* last measured value, empty = none */
 	char reason[96];					  /* why it ended, when its condition still held */
 	char page[256];						  /* address of a page about the rule, empty = none */

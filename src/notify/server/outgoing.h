@@ -50,6 +50,7 @@ typedef struct HaChannelView
 	HaSeverity severity;
 	bool events;
 	bool resolved;
+	int32 escalate_after_s;
 	bool usable; /* its file has no error */
 	char fallback[HA_CHANNEL_NAME_SIZE];
 	HaQueueState state;

@@ -74,6 +74,7 @@ fit_channel(HaSenderChannel *channel, const HaNotifierChannel *file, HaNow now)
 	channel->view.type = file->type;
 	channel->view.severity = file->severity;
 	channel->view.events = file->events;
+	channel->view.escalate_after_s = file->escalate_after_s;
 	channel->view.resolved = file->resolved;
 	channel->outbox.no_ends = !file->resolved;
 	strlcpy(channel->view.fallback, file->fallback, sizeof(channel->view.fallback));

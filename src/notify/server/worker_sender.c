@@ -1,6 +1,7 @@
 /*
  * worker_sender.c: the sender worker. It has notifications sent by its helper (notifier.h), runs the operator's
- * hooks, and keeps the web process (web.h) and the agent for the poolers (agent_process.h) running.
+ * hooks, and keeps the web process (web.h) and the agent for the poolers (agent_process.h) running. It also looks after
+ * the queues of guarded DDL (lock_queue.h).
  *
  * It holds no lock and no snapshot, has no database connection, and runs on standbys and during recovery, too. No lease
  * and no failover depends on it. It ends within five seconds, or after on_demote if the postmaster was killed.
@@ -19,6 +20,7 @@
 #include "postmaster/bgworker.h"
 #include "postmaster/interrupt.h"
 #include "cluster/server/hooks.h"
+#include "migration/server/lock_queue.h"
 #include "notify/server/sender.h"
 #include "notify/server/standalone.h"
 #include "pooler/server/agent_process.h"
@@ -129,6 +131,22 @@ stop(void)
 	proc_exit(1);
 }
 
+/* The queues of locks may need a look every millisecond, which is too often for a whole turn. */
+static void
+rest(WaitEventSet *set, int wait_ms)
+{
+	HaUs until_us = ha_clock_boot_us() + wait_ms * HA_US_PER_MS;
+	WaitEvent event;
+
+	for (int queue_ms; (queue_ms = ha_lock_queue_serve()) < wait_ms;)
+	{
+		if (WaitEventSetWait(set, queue_ms, &event, 1, PG_WAIT_EXTENSION) > 0)
+			return;
+		wait_ms = (int) Max((until_us - ha_clock_boot_us()) / HA_US_PER_MS, 0);
+	}
+	(void) WaitEventSetWait(set, wait_ms, &event, 1, PG_WAIT_EXTENSION);
+}
+
 static void
 loop(WaitEventSet *set)
 {
@@ -137,9 +155,7 @@ loop(WaitEventSet *set)
 	MemoryContextSwitchTo(per_turn);
 	for (;;)
 	{
-		WaitEvent event;
-
-		(void) WaitEventSetWait(set, turn(), &event, 1, PG_WAIT_EXTENSION);
+		rest(set, turn());
 		ResetLatch(MyLatch);
 		if (crashed)
 			stop();

@@ -186,6 +186,16 @@ ha_proc_lock_before(PGPROC *proc, int partition, PROCLOCK *last)
 #define ha_my_proc_number() (MyProc->pgprocno)
 #endif
 
+/* REPACK (CONCURRENTLY) came with 19. */
+#define HA_HAS_REPACK (PG_VERSION_NUM >= 190000)
+
+/* The number by which a process tells its transactions apart. */
+#if PG_VERSION_NUM >= 170000
+#define ha_local_transaction_of(proc) ((proc)->vxid.lxid)
+#else
+#define ha_local_transaction_of(proc) ((proc)->lxid)
+#endif
+
 /* Wait event sets belong to a memory context before 17, to a resource owner since. */
 #if PG_VERSION_NUM >= 170000
 #define ha_wait_set_create(count) CreateWaitEventSet(NULL, (count))

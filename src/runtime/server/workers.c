@@ -45,6 +45,7 @@ static const struct
 	[HA_WORKER_VISIT] = {"visit", "ha_worker_visit_main", .connects = true, .unreserved = true},
 	[HA_WORKER_UPGRADE] = {"upgrade", "ha_extension_update_main", .connects = true, .unreserved = true},
 	[HA_WORKER_PROBE] = {"probe", "ha_worker_probe_main", .connects = true, .unreserved = true},
+	[HA_WORKER_REPAIR] = {"repair", "ha_worker_repair_main", .connects = true, .unreserved = true},
 };
 
 static BackgroundWorker

@@ -26,6 +26,7 @@ typedef enum HaWorkerKind
 	HA_WORKER_VISIT,
 	HA_WORKER_UPGRADE,
 	HA_WORKER_PROBE,
+	HA_WORKER_REPAIR,
 	HA_WORKER_KINDS
 } HaWorkerKind;
 
@@ -97,6 +98,7 @@ extern PGDLLEXPORT void ha_worker_monitor_main(Datum arg);
 extern PGDLLEXPORT void ha_worker_job_main(Datum arg);
 extern PGDLLEXPORT void ha_worker_login_main(Datum arg);
 extern PGDLLEXPORT void ha_worker_probe_main(Datum arg);
+extern PGDLLEXPORT void ha_worker_repair_main(Datum arg);
 extern PGDLLEXPORT void ha_worker_alerts_main(Datum arg);
 extern PGDLLEXPORT void ha_worker_rules_main(Datum arg);
 extern PGDLLEXPORT void ha_worker_sampler_main(Datum arg);

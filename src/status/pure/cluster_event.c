@@ -396,6 +396,8 @@ kind_of_unfenced(HaEventLog log, HaClusterEvent *event)
 static HaClusterEventKind
 kind_of_server(const HaEventRecord *record)
 {
+	if (ha_event_type(record->code)->is_action)
+		return HA_CLUSTER_EVENT_ACTION;
 	if (record->severity == HA_SEVERITY_CRITICAL || ha_event_type(record->code)->sent)
 		return HA_CLUSTER_EVENT_TROUBLE;
 	if (ha_cluster_event_discarded_commits(record) != 0)

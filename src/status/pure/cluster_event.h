@@ -41,7 +41,8 @@
 	X(TROUBLE, "trouble", 0, false) \
 	X(HOOK_FAILED, "hook-failed", 0, false) \
 	X(DRILL, "drill", 0, true) \
-	X(FAILOVER_DRILL, "failover-drill", 0, true)
+	X(FAILOVER_DRILL, "failover-drill", 0, true) \
+	X(ACTION, "action", 0, true)
 
 typedef enum HaClusterEventKind
 {

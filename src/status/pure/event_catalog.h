@@ -59,6 +59,7 @@ typedef struct HaEventType
 	const char *stored;											 /* NULL = the English */
 	const char *(*detail)(uint32_t detail, HaLanguage language); /* NULL for a value that has no text */
 	bool sent;		   /* an event of kind server goes to the channels even if it is not critical */
+	bool is_action;	   /* Somebody has attended to an alert, and the channels hear of that as good news. */
 	bool local;		   /* a silence of its member covers it */
 	uint32_t explains; /* the blocks of its member whose cause it names */
 	bool restarts;	   /* its member is about to restart */

@@ -587,6 +587,19 @@
 	  .advice = {"Take a stack trace of the process pg_haops probe. Then run pg_ctl restart -m immediate.", \
 				 "请抓取 pg_haops probe 进程的调用栈，然后执行 pg_ctl restart -m immediate。"}) \
 	X(STATEMENTS_RUN, HA_EVENT_KIND_SERVER, INFO, "statements run again", "语句已恢复执行", .sent = true, \
-	  .title = {"statements on %o run again", "%o 上的语句已恢复执行"}, .advice = {"Nothing to do.", "无需处理。"})
+	  .title = {"statements on %o run again", "%o 上的语句已恢复执行"}, .advice = {"Nothing to do.", "无需处理。"}) \
+	X(REPAIRED, HA_EVENT_KIND_SERVER, INFO, "the repair $2 of alert #1 is done|, by %3: %4", \
+	  "告警 %1 的修复（%2）已完成|，操作者 %3：%4", .is_action = true, \
+	  .title = {"an alert was repaired on %o", "%o 上有告警已被修复"}, \
+	  .advice = {"The alert ends when its rule no longer finds the problem.", "规则不再发现该问题后，告警即恢复。"}) \
+	X(REPAIR_FAILED, HA_EVENT_KIND_SERVER, WARNING, "the repair $2 of alert #1 has failed|, by %3: %4", \
+	  "告警 %1 的修复（%2）失败|，操作者 %3：%4", .sent = true, \
+	  .title = {"a repair has failed on %o", "%o 上的修复失败"}, \
+	  .advice = {"Remove the cause of this error, and run pg_haops fix again.", \
+				 "请排除该错误的原因，再次执行 pg_haops fix。"}) \
+	X(SILENCED, HA_EVENT_KIND_SERVER, INFO, "alert #1 of rule $2 is silenced until %3|, by %4", \
+	  "告警 %1（规则 %2）已静默至 %3|，操作者 %4", .is_action = true, \
+	  .title = {"an alert was silenced", "有告警已被静默"}, \
+	  .advice = {"It is sent again if it still fires then.", "届时若仍未恢复，将再次通知。"})
 
 #endif

@@ -16,6 +16,7 @@ static const char *const words[][HA_LANGUAGE_COUNT] = {
 	{"info", "提示"},
 	{"warning", "警告"},
 	{"critical", "严重"},
+	{"resolving", "正在恢复"},
 	{"no_majority", "失去多数派"},
 	{"failover", "故障切换"},
 	{"no_leader", "没有主库"},

@@ -14,11 +14,17 @@
 /* A message that was cut is recognized only by this many characters of its format, so that no other one is shown. */
 #define CUT_MATCH_MIN 20
 
-const HaTranslation *const ha_translations[] = {ha_translations_backup,	 ha_translations_command,
-												ha_translations_common,	 ha_translations_doctor,
-												ha_translations_inspect, ha_translations_member,
-												ha_translations_notify,	 ha_translations_settings,
-												ha_translations_system,	 NULL};
+const HaTranslation *const ha_translations[] = {ha_translations_backup,
+												ha_translations_command,
+												ha_translations_common,
+												ha_translations_doctor,
+												ha_translations_inspect,
+												ha_translations_member,
+												ha_translations_notify,
+												ha_translations_repair,
+												ha_translations_settings,
+												ha_translations_system,
+												NULL};
 
 typedef struct Span
 {

@@ -27,6 +27,7 @@ extern const HaTranslation ha_translations_doctor[];
 extern const HaTranslation ha_translations_inspect[];
 extern const HaTranslation ha_translations_member[];
 extern const HaTranslation ha_translations_notify[];
+extern const HaTranslation ha_translations_repair[];
 extern const HaTranslation ha_translations_settings[];
 extern const HaTranslation ha_translations_system[];
 

@@ -21,11 +21,14 @@ DROP VIEW IF EXISTS haops_internal.legacy_rule_name;
 DROP FUNCTION IF EXISTS haops_internal.without_strings, haops_internal.report_key_figures,
 	haops_internal.report_statements(timestamptz, timestamptz, boolean, text);
 
-ALTER TABLE IF EXISTS haops_internal.alert ADD IF NOT EXISTS description_zh text;
+ALTER TABLE IF EXISTS haops_internal.alert ADD IF NOT EXISTS description_zh text, ADD IF NOT EXISTS number bigint,
+	ADD IF NOT EXISTS repair text;
 
 -- These have other arguments or columns.
-DROP VIEW IF EXISTS haops_internal.error_alert, haops_internal.regression_alert;
-DROP FUNCTION IF EXISTS haops_internal.likeliest_ddl, haops_internal.plans, haops_internal.regressions;
+DROP VIEW IF EXISTS haops_internal.error_alert, haops_internal.regression_alert,
+	haops_internal.slow_statement_alert;
+DROP FUNCTION IF EXISTS haops_internal.likeliest_ddl, haops_internal.plans, haops_internal.regressions,
+	haops_internal.statement_cause;
 
 -- haops.sequences calls two more functions, and whom the DBA has let read it must not lose that.
 INSERT INTO haops_update.privilege (kind, schema, name, identity, grantor, privilege_type, grantee, granted)

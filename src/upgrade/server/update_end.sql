@@ -10,6 +10,9 @@ BEGIN
 END
 $$;
 
+UPDATE haops_internal.alert SET number = nextval('haops_internal.alert_number')
+WHERE number IS NULL AND fired_at IS NOT NULL AND ended_at IS NULL;
+
 -- The check of the rules needs the privileges of haops_alerts, so those come first.
 CALL haops_update.restore_privileges();
 CALL haops_update.drop_old_objects();

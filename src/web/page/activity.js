@@ -68,6 +68,7 @@ function charts(answer) {
 			BANDS.map(([, color, word]) => legend(color, W[word])),
 			legend('track', W.gap),
 			h('small', null, W.pickHint),
+			hasLag && !parameter('member') && !parameter('to') && h('small', null, W.lateStandbys),
 		),
 		h(
 			'div',

@@ -50,7 +50,7 @@ const clean = text =>
 const local = (object, key) => object[`${key}_${lang}`] || object[key];
 const list = names => names.map(clean).join(lang === 'zh' ? '、' : ', ');
 
-const either = names => new Intl.ListFormat(lang, { type: 'disjunction' }).format(names);
+const either = names => new Intl.ListFormat(lang, { type: 'disjunction' }).format(names).replace('或', ' 或 ');
 const whom = v =>
 	new Intl.ListFormat(lang, { type: v.needed - v.heard < v.missing.length ? 'disjunction' : 'conjunction' }).format(
 		v.missing.map(clean),

@@ -116,7 +116,9 @@ function show() {
 			'',
 			null,
 			top,
-			!shownView() && alerts(),
+			actionPanel(),
+			linkedAlertNotice(),
+			alerts(),
 			navigation(parameter('statement') != null ? 'statements' : (parameter('view') ?? '')),
 			!now.trusted && loginNotice(),
 			{

@@ -13,6 +13,7 @@ function verdict(stale) {
 		? { level: 'unknown', code: window.isLoginRefused ? 'refused' : 'stale', member: now.by, age: span(ageOf()) }
 		: { ...now.verdict, leader: now.cluster.leader };
 	if (v.level === 'ok' && now.no_rules) Object.assign(v, { code: 'no_rules', level: 'warning' });
+	if (v.level === 'ok' && now.blind) Object.assign(v, { code: 'blind', level: 'warning' });
 	if (v.level === 'ok' && now.unwatched.length) Object.assign(v, { code: 'unwatched', level: 'warning' });
 	const next = { ...now.next, leader: now.cluster.leader };
 	const forecast = () =>
@@ -74,6 +75,12 @@ function alerts() {
 	/* A finding whose alert has fired is in both lists. */
 	const raised = new Map(now.alerts.map(a => [a.id, { ...a, text: title(a), help: local(a, 'help') }]));
 	for (const f of now.findings) raised.set(f.id, { ...raised.get(f.id), ...f, text: title(f) });
+	/* What a rule saw last is no statement about the present. */
+	for (const a of raised.values())
+		if (a.unknown_since)
+			Object.assign(a, { level: 'unknown', text: W.lastSeen(moment(a.unknown_since)) + a.text, since: null });
+	if (now.blind && !now.no_rules && now.verdict.level === 'ok')
+		problems.push({ id: 'blind', level: 'warning', text: W.notWatched(clean(now.blind)), help: W.blindHelp });
 	if (now.no_rules)
 		problems.push({ id: 'no rules', level: 'warning', text: W.notChecked, help: W.whyNoRules[now.no_rules] });
 	if (now.unwatched.length)
@@ -83,11 +90,14 @@ function alerts() {
 			text: W.notWatched(list(now.unwatched.slice(0, 20)) + (now.unwatched.length > 20 ? ' …' : '')),
 			help: W.notWatchedHelp,
 		});
-	const rows = [
+	const all = [
 		...[...problems, ...raised.values()].filter(a => a.level === 'critical'),
 		...reasons,
 		...[...problems, ...raised.values()].filter(a => a.level !== 'critical'),
 	];
+	/* A card's link opens its alert, first in the overview and alone in another view. */
+	const isLinked = a => Boolean(a.number) && a.number === Number(parameter('alert'));
+	const rows = [...all.filter(isLinked), ...all.filter(a => !shownView() && !isLinked(a))];
 	if (!rows.length) return null;
 	const row = a =>
 		h(
@@ -98,6 +108,7 @@ function alerts() {
 			h('span', { class: 'since' }, a.since && W.since(span(Math.max(0, now.at - a.since)))),
 			a.help && h('p', null, clean(a.help)),
 			a.statement && h('p', null, viewLink({ statement: a.statement, database: a.database }, W.openStatement)),
+			alertButtons(a),
 		);
 	const shown = rows.length > 5 ? 4 : 5;
 	return h(

@@ -1,7 +1,7 @@
 /*
  * rankings.js: the lists of a period: blockers, waits, statements, errors, connections and growing tables.
  */
-/* global h, W, dotted, periodText, focused, viewLink, openView, tableLink */
+/* global h, W, now, dotted, periodText, focused, viewLink, openView, tableLink */
 /* global bar, bold, clean, code, few, local, moment, number, short, size, span */
 'use strict';
 
@@ -57,9 +57,9 @@ function blocker(row) {
 				h(
 					'span',
 					{ class: 'grow' },
-					bold(row.app || row.user || (repeated ? W.severalTransactions : session)),
+					bold(row.app || (!repeated && row.gid) || row.user || (repeated ? W.severalTransactions : session)),
 					' ',
-					h('small', { class: 'more' }, dotted(row.db, local(row, 'on'))),
+					h('small', { class: 'more' }, dotted(row.db, local(row, 'on'), now.members.length > 1 && row.member)),
 				),
 				h(
 					'small',

@@ -78,7 +78,10 @@ function sessionRow(session, { title, figure, state, action, note }) {
 /** @param {object} session */
 const sessionName = session => bold(session.app || session.user || W.noName);
 
-/** @param {object} lock A prepared transaction has the pid 0, and its name in `app`. */
+/** @param {object} row A prepared transaction has the pid 0, and its name in `app`. */
+const preparedWords = row => ({ state: W.prepared, action: W.rollBack, note: W.askFirst(clean(row.db ?? '')) });
+
+/** @param {object} lock */
 function lockRow(lock) {
 	const words = {
 		title: [sessionName(lock), ' ', h('small', null, dotted(local(lock, 'on')))],
@@ -86,19 +89,21 @@ function lockRow(lock) {
 		state: lock.idle_at && W.idleSince(ageAt(lock.idle_at)),
 		action: lock.on ? W.cancel : W.terminate,
 	};
-	if (lock.pid === 0)
-		Object.assign(words, { state: W.prepared, action: W.rollBack, note: W.askFirst(clean(lock.db ?? '')) });
+	if (lock.pid === 0) Object.assign(words, preparedWords(lock));
 	return sessionRow(lock, words);
 }
 
 /** @param {object} session */
-const runningRow = session =>
-	sessionRow(session, {
+function runningRow(session) {
+	const words = {
 		title: sessionName(session),
 		figure: ageAt(session.idle ? session.transaction_at : session.state_at),
 		state: session.idle ? W.idleFor(ageAt(session.state_at)) : session.wait,
 		action: session.idle ? W.terminate : W.cancel,
-	});
+	};
+	if (session.pid === 0) Object.assign(words, preparedWords(session));
+	return sessionRow(session, words);
+}
 
 /** @param {string} member */
 function memberSessions(member) {
@@ -107,7 +112,9 @@ function memberSessions(member) {
 	const locks = rowsOf('lock_tree', member);
 	const trees = lockTrees(locks, lockRow);
 	const others = sessions
-		.filter(s => s.pid != null && (!database || s.db === database) && !locks.some(lock => lock.pid === s.pid))
+		.filter(s => s.pid != null && (!database || s.db === database))
+		.filter(s => !locks.some(lock => lock.pid === s.pid && (s.pid > 0 || lock.app === s.app)))
+		.sort((a, b) => a.transaction_at - b.transaction_at)
 		.map(runningRow);
 	const more = sessions.find(s => s.pid == null)?.more;
 	const changedAt = Math.max(0, ...[...sessions, ...locks].map(row => row.at ?? 0));

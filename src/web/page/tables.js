@@ -27,7 +27,7 @@ window.tablesView = () => {
 		h('div', { class: 'query' }, tableLink(row.db, row.schema, row.table), h('small', null, tableNote(row)));
 	return searchPanel(
 		'largest',
-		null,
+		found?.rows.length > 0 && h('small', null, W.ofLeader(moment(Math.min(...found.rows.map(row => row.at))))),
 		found,
 		() =>
 			figureTable(

@@ -19,6 +19,7 @@ const openView = view => ({
 	view,
 	statement: null,
 	database: null,
+	alert: null,
 	schema: null,
 	table: null,
 	order: null,

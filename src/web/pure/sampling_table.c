@@ -181,15 +181,20 @@ const HaSampling ha_sampling[HA_SAMPLE_COUNT] = {
 	LABEL("severity", "s"),
 	GAUGE("haops_alerts_firing", "count(a.rule)",
 		  "Firing alerts that are not suppressed. A standby counts the alerts that it has replayed."),
-	PAGE("monitor", "current_setting('pg_haops.monitor')::boolean::int")),
+	PAGE("monitor", "current_setting('pg_haops.monitor')::boolean::int"),
+	PAGE("rules", "SELECT count(*) FROM haops.alert_rule WHERE enabled"),
+	PAGE("blind", "SELECT string_agg(node, ', ') FROM (SELECT node FROM haops.alert_evaluation GROUP BY 1"
+		 " HAVING NOT bool_or(known) AND max(since) < now() - interval '30 s') e")),
 	"unnest('{critical,warning,info}'::text[]) s LEFT JOIN haops.alerts a"
 	" ON a.severity = s AND a.fired_at IS NOT NULL AND a.suppressed_by IS NULL GROUP BY s", NULL},
 
-/* An extension that has not been updated yet lacks a Chinese column. */
+/* An extension that has not been updated yet lacks some columns. */
 [HA_SAMPLE_ALERT_LIST] = {"alert_list", 5, COLUMNS(
 	PAGE("id", "alert_id"), PAGE("level", "severity"), PAGE("since", "extract(epoch FROM starts_at)"),
 	PAGE("rule", "rule"), PAGE("summary", "summary"), PAGE("description", "description"),
 	PAGE("database", "labels ->> 'database'"),
+	PAGE("unknown_since", "extract(epoch FROM unknown_since)"),
+	PAGE("number", "to_jsonb(a) ->> 'number'"), PAGE("repair", "to_jsonb(a) ->> 'repair'"),
 	PAGE("statement",
 		 "substring(coalesce('queryid=' || (labels ->> 'queryid'), labels ->> 'statement')"
 		 " FROM '^queryid=(-?[0-9]+)$')"),

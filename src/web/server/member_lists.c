@@ -67,7 +67,7 @@ share_sessions(const HaSheet *sheet, StringInfo cells)
 	for (HaSheetRow row = {0}; ha_sheet_next(sheet, &row);)
 	{
 		if (strtoi64(ha_sampling_cell(HA_SAMPLE_RUNNING, &row, "transaction_at"), NULL, 10) > before_ms)
-			break;
+			continue;
 		old_count += Max(strtoi64(row.cell[HA_RUNNING_MORE], NULL, 10), 1);
 		if (old_count <= SESSIONS_MAX)
 			add_cells(cells, row.cell, count);

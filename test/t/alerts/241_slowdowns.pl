@@ -44,6 +44,14 @@ sub load
 		$server->node('n1')->{port}, '-f', $server->dir . "/$name.sql");
 }
 
+# Returns what the command on the card would run.
+sub repair_of
+{
+	my ($number) = $_[0] =~ /: pg_haops fix (\d+)/ or return "no repair in: $_[0]";
+
+	return $story->sql("SELECT statements FROM haops.fix($number, dry_run => true)");
+}
+
 sub until_usual
 {
 	my ($pattern) = @_;
@@ -88,13 +96,14 @@ subtest 'causes of slower statements' => sub {
 
 	like(ids_of('rental'), qr/^-?\d+$/, 'lists of any length are one statement');
 	$story->sql('DROP INDEX rental_customer');
-	like(card(qr/FROM rental/), qr/DDL at that time: DROP INDEX rental_customer.*Run: CREATE INDEX .* public.rental/s,
+	like(card(qr/FROM rental/), qr/DDL at that time: DROP INDEX rental_customer.*To run CREATE INDEX/s,
 		'whose dropped index is found');
+	is(repair_of(card(qr/FROM rental/)), 'CREATE INDEX CONCURRENTLY ON public.rental (customer)', 'and can be built');
 
 	$story->sql("INSERT INTO skewed SELECT 7, repeat('x', g % 200) FROM generate_series(1, 5000) g;
 		SELECT pg_stat_force_next_flush()");
-	like(card(qr/FROM skewed/), qr/statistics of table public.skewed are stale.*Run: ANALYZE public.skewed;/s,
-		'stale statistics');
+	like(card(qr/FROM skewed/), qr/statistics of table public.skewed are stale/, 'stale statistics');
+	is(repair_of(card(qr/FROM skewed/)), 'ANALYZE public.skewed', 'with their repair');
 	unlike(card(qr/FROM skewed/), qr/DROP INDEX/, 'without the DDL of another table');
 
 	$report->do('BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE job');
@@ -104,6 +113,7 @@ subtest 'causes of slower statements' => sub {
 		DELETE FROM job WHERE id > 0');
 	like(card(qr/FROM job/), qr/public.job has 60000 dead rows.*session @{[ $report->pid ]} \(application month-end/s,
 		'dead rows behind a snapshot');
+	like(repair_of(card(qr/FROM job/)), qr/pg_terminate_backend.*\(@{[ $report->pid ]}\)/, 'which can be ended');
 	unlike(card(qr/FROM job/), qr/plan before/, 'and no plan that has not changed');
 	$report->do('COMMIT');
 	kill 'TERM', splice(@loads, 3, 3);
@@ -128,7 +138,7 @@ subtest 'one error does not hide another' => sub {
 
 subtest 'a statement that times out' => sub {
 	$story->sql('DROP INDEX late_customer; INSERT INTO late SELECT 7, md5(g::text) FROM generate_series(1, 50000) g');
-	like(card(qr/error 57014/), qr/Now: Seq Scan on late.*DROP INDEX late_customer.*Run: CREATE INDEX/s,
+	like(card(qr/error 57014/), qr/Now: Seq Scan on late.*DROP INDEX late_customer.*To run CREATE INDEX/s,
 		'its error has the cause and the cure');
 	kill 'TERM', @loads;
 	$story->sql('UPDATE haops.alert_rule SET enabled = false');
@@ -172,8 +182,9 @@ subtest 'locks' => sub {
 	$story->until_sql(sprintf($waiting, 2), 'the migration waits');
 	$reader->begin('TABLE pay');
 	enable('lock_wait', 3);
-	my ($remedy) = card(qr/holds a lock/) =~ /deploy. waits first.*ALTER TABLE pay.*Run: (.*?;)/s;
-	is($story->sql($remedy), 't', 'the card has the migration, and the statement that cancels it');
+	my ($number) = card(qr/holds a lock/) =~ /deploy. waits first.*lock_guard.*ALTER TABLE pay.*pg_haops fix (\d+)/s;
+	like($story->sql("SELECT state FROM haops.fix($number)"), qr/done|running/,
+		'the card has the migration, and the repair that cancels it');
 	ok($story->until_sql(sprintf($waiting, 1), 'the reader goes on'), 'which ends the outage');
 	is($story->sql("SELECT count(*) FROM haops.alert_history WHERE summary ~ 'scheduler'"), 0, 'a spare is no alert');
 };

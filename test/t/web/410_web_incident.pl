@@ -105,6 +105,7 @@ subtest 'several pile-ups' => sub {
 	$holders[1]->do('ROLLBACK; BEGIN');
 	is($c->sql('n1', $row{holder2}{cancel}), '', 'but spares its next transaction');
 	$shop->do($row{"pay'roll"}{cancel});
+	is($c->sql('n1', $row{till}{cancel} =~ s/\(0, 1, 1\)/(0, 2, 1)/r), '', 'another advisory lock is spared');
 	is($c->sql('n1', $row{till}{cancel}), 't', 'an advisory lock has a command too');
 	$_->do('ROLLBACK') for @holders[ 1 .. 4 ];
 	ok(until_waiting(0), 'and so has a prepared transaction');

@@ -302,25 +302,6 @@ test_amounts(void **state)
 	}
 }
 
-/* A superuser pastes it. */
-static void
-test_silence_takes_no_foreign_sql(void **state)
-{
-	static HaNotificationBatch batch = {.count = 1,
-										.notification = {{.rule = "r",
-														  .summary = "x'); DROP n1",
-														  .label_count = 2,
-														  .label = {{"name", "x'); DROP"}, {"node", "n1"}}}}};
-
-	(void) state;
-	ha_card_of_batch(&card, &batch, &context);
-	assert_int_equal(card.field_count, 0);
-	snprintf(batch.notification[0].label[0].value, 2, "x");
-	ha_card_of_batch(&card, &batch, &context);
-	assert_non_null(strstr(card.field[0].value,
-						   "'{\"rule\": \"r\", \"name\": \"x\", \"node\": \"n1\", \"severity\": \"!critical\"}');"));
-}
-
 static void
 test_words_of_others(void **state)
 {
@@ -358,7 +339,6 @@ main(void)
 		cmocka_unit_test_setup(test_longest, start),
 		cmocka_unit_test(test_times),
 		cmocka_unit_test(test_amounts),
-		cmocka_unit_test_setup(test_silence_takes_no_foreign_sql, start),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -154,20 +154,20 @@ describe_wait(const HaLockWait *wait, const char **cell)
 		cell[COLUMN_SINCE] = psprintf(INT64_FORMAT, ha_unix_ms(wait->since));
 }
 
-static HaRunningEnd
-how_to_end(const HaLockGraph *graph, int node)
+static char *
+command_of(const HaLockGraph *graph, int node, const PgBackendStatus *session)
 {
 	const HaLockWait *below = wait_of(graph, graph->node[node].first_below);
 
 	if (wait_of(graph, node) != NULL)
-		return HA_END_STATEMENT;
+		return ha_running_command(session, HA_END_STATEMENT);
 	if (below != NULL && below->tag.locktag_type == LOCKTAG_ADVISORY)
-		return HA_END_ADVISORY_LOCK;
-	return HA_END_TRANSACTION;
+		return ha_running_command_for_lock(session, &below->tag);
+	return ha_running_command(session, HA_END_TRANSACTION);
 }
 
 static void
-describe_session(const PgBackendStatus *session, HaRunningEnd end, const char **cell)
+describe_session(const PgBackendStatus *session, const char *command, const char **cell)
 {
 	cell[COLUMN_APPLICATION] = ha_backend_application(session);
 	cell[COLUMN_USER] = ha_recorder_user(session->st_userid, session->st_databaseid);
@@ -177,7 +177,7 @@ describe_session(const PgBackendStatus *session, HaRunningEnd end, const char **
 	if (session->st_state != STATE_RUNNING && session->st_backendType == B_BACKEND)
 		cell[COLUMN_IDLE_SINCE] = psprintf(INT64_FORMAT, ha_unix_ms(session->st_state_start_timestamp));
 	if (OidIsValid(session->st_databaseid))
-		cell[COLUMN_COMMAND] = ha_running_command(session, end);
+		cell[COLUMN_COMMAND] = command;
 }
 
 static void
@@ -209,7 +209,7 @@ add_row(HaSheet *sheet, const HaLockGraph *graph, const Tree *tree, int node, in
 	if (wait_of(graph, node) != NULL)
 		describe_wait(wait_of(graph, node), cell);
 	if (session != NULL)
-		describe_session(session, how_to_end(graph, node), cell);
+		describe_session(session, command_of(graph, node, session), cell);
 	else if (proc->pid == 0)
 		describe_prepared(proc->xid, cell);
 	ha_sheet_add(sheet, cell);

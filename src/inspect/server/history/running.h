@@ -6,20 +6,21 @@
 
 #include "runtime/server/compat.h"
 
+#include "storage/lock.h"
 #include "web/pure/sheet.h"
 
 typedef enum HaRunningEnd
 {
 	HA_END_STATEMENT,
-	HA_END_TRANSACTION,
-	HA_END_ADVISORY_LOCK /* The session may hold it beyond its transactions. */
+	HA_END_TRANSACTION
 } HaRunningEnd;
 
-/* The sampler calls this function for the rows of HA_SAMPLE_RUNNING. The oldest transaction comes first. */
+/* The sampler calls this function for the rows of HA_SAMPLE_RUNNING. The oldest few of each database come first. */
 extern void ha_running_sheet(HaSheet *sheet);
 
 /* These functions return cells for a session. The id is NULL if there is none. */
 extern char *ha_running_command(const PgBackendStatus *session, HaRunningEnd end);
+extern char *ha_running_command_for_lock(const PgBackendStatus *session, const LOCKTAG *advisory);
 extern char *ha_running_query(const PgBackendStatus *session);
 extern char *ha_running_statement_id(const PgBackendStatus *session);
 

@@ -7,6 +7,7 @@
 
 #include "inspect/server/history/sessions.h"
 
+#include "activity/pure/token.h"
 #include "common/hashfn.h"
 #include "inspect/server/history/machine.h"
 #include "inspect/server/history/writer.h"
@@ -94,6 +95,15 @@ load_of(uint32 event)
 	return WAIT_CLASS(event) == PG_WAIT_LOCK ? HA_LOAD_LOCK : HA_LOAD_OTHER;
 }
 
+/* pg_stat_statements does not count a prepared COMMIT, which would then pass for a rare statement of a job. */
+static bool
+is_committing(const PgBackendStatus *status)
+{
+	const char *text = status->st_activity_raw;
+
+	return ha_token_is(text, ha_token_word(text), "commit") || ha_token_is(text, ha_token_word(text), "end");
+}
+
 /* A statement has no query id without pg_stat_statements, or while the parser of its first call waits for a lock. */
 static void
 record_session(const PgBackendStatus *status, uint32 event, int64 now_ms, int seconds)
@@ -103,6 +113,8 @@ record_session(const PgBackendStatus *status, uint32 event, int64 now_ms, int se
 	int64 running_ms = now_ms - ha_unix_ms(status->st_activity_start_timestamp);
 	bool costly = running_ms > 1000;
 
+	if (is_committing(status))
+		row.id = 0;
 	row.value[HA_SESSION_NO_QUERY_ID] = row.id == 0;
 	if (row.id == 0 || ha_recorder_wants_text(row.id, HA_TEXT_FROM_SESSION, costly))
 	{

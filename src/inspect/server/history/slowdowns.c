@@ -17,6 +17,7 @@
 HA_SQL_FUNCTION(ha_api_slowdowns);
 HA_SQL_FUNCTION(ha_api_all_slowdowns);
 HA_SQL_FUNCTION(ha_api_statement_cause);
+HA_SQL_FUNCTION(ha_api_cause_and_repair);
 HA_SQL_FUNCTION(ha_api_likeliest_ddl);
 
 static bool
@@ -99,6 +100,7 @@ put_slowdowns(FunctionCallInfo fcinfo, bool wants_all)
 		{
 			add_utf8(&row, one->subject);
 			ha_row_add(&row, BoolGetDatum(one->may_begin));
+			add_utf8(&row, one->cause.repair);
 		}
 		ha_row_put(fcinfo, &row);
 	}
@@ -120,9 +122,8 @@ ha_api_all_slowdowns(PG_FUNCTION_ARGS)
 	return (Datum) 0;
 }
 
-/* haops_internal.statement_cause("from", "to", database, id, has_slowed) */
-Datum
-ha_api_statement_cause(PG_FUNCTION_ARGS)
+static void
+put_cause(FunctionCallInfo fcinfo, bool wants_repair)
 {
 	HaActivityQuery period;
 	HaRow row = {0};
@@ -130,14 +131,31 @@ ha_api_statement_cause(PG_FUNCTION_ARGS)
 	HaFault fault;
 
 	if (!begin(fcinfo, &period))
-		return (Datum) 0;
+		return;
 	check(ha_statement_cause(&period, utf8_argument(fcinfo, 2), PG_GETARG_INT64(3), PG_GETARG_BOOL(4), &cause, &fault),
 		  &fault);
 	add_cause(&row, &cause);
 	add_utf8(&row, cause.old_steps);
 	add_utf8(&row, cause.new_steps);
 	ha_row_add_int8(&row, cause.ddl_id);
+	if (wants_repair)
+		add_utf8(&row, cause.repair);
 	ha_row_put(fcinfo, &row);
+}
+
+/* haops_internal.statement_cause("from", "to", database, id, has_slowed) */
+Datum
+ha_api_cause_and_repair(PG_FUNCTION_ARGS)
+{
+	put_cause(fcinfo, true);
+	return (Datum) 0;
+}
+
+/* The catalog of release 1.3 calls this one, until it is updated. */
+Datum
+ha_api_statement_cause(PG_FUNCTION_ARGS)
+{
+	put_cause(fcinfo, false);
 	return (Datum) 0;
 }
 

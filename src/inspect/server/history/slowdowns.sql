@@ -14,7 +14,7 @@ CREATE FUNCTION haops_internal.all_slowdowns("from" timestamptz, "to" timestampt
 	OUT is_regression boolean, OUT database text, OUT queryid bigint, OUT members text, OUT application text,
 	OUT since timestamptz, OUT added_s float8, OUT mean_ms float8, OUT blocks float8, OUT usual_ms float8,
 	OUT usual_blocks float8, OUT what text, OUT what_zh text, OUT cause text, OUT cause_zh text, OUT remedy text,
-	OUT subject text, OUT may_begin boolean)
+	OUT subject text, OUT may_begin boolean, OUT repair text)
 RETURNS SETOF record
 LANGUAGE C STABLE STRICT PARALLEL RESTRICTED ROWS 3
 AS 'MODULE_PATHNAME', 'ha_api_all_slowdowns';
@@ -22,10 +22,10 @@ COMMENT ON FUNCTION haops_internal.all_slowdowns IS 'the same, with those that o
 
 CREATE FUNCTION haops_internal.statement_cause("from" timestamptz, "to" timestamptz, database text, id bigint,
 	has_slowed boolean, OUT cause text, OUT cause_zh text, OUT remedy text, OUT old_steps text, OUT new_steps text,
-	OUT ddl_id bigint)
+	OUT ddl_id bigint, OUT repair text)
 RETURNS SETOF record
 LANGUAGE C STABLE STRICT PARALLEL RESTRICTED ROWS 1
-AS 'MODULE_PATHNAME', 'ha_api_statement_cause';
+AS 'MODULE_PATHNAME', 'ha_api_cause_and_repair';
 COMMENT ON FUNCTION haops_internal.statement_cause IS 'why a statement is slow, by its watched runs and its plans';
 
 CREATE FUNCTION haops_internal.likeliest_ddl("from" timestamptz, "to" timestamptz, database text, tables text,

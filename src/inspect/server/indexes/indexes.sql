@@ -262,15 +262,17 @@ CREATE VIEW haops_internal.invalid_indexes AS
 				CASE WHEN j.indisunique THEN haops_internal.msg('index.duplicates') END) END AS why,
 		j.indisready AS costs_writes,
 		haops_internal.index_bytes(j.indexrelid) AS bytes,
-		CASE WHEN j.state IN ('half dropped', 'leftover', 'failed') AND NOT j.relispartition AND NOT EXISTS (
-				SELECT FROM pg_catalog.pg_constraint k WHERE k.conindid = j.indexrelid)
+		CASE WHEN may_drop
 			THEN haops_internal.printable(pg_catalog.format('DROP INDEX %s%s', j.concurrently, j.qualified))
 			END AS drop_statement,
-		CASE WHEN j.state = 'failed' AND NOT j.made_again
+		CASE WHEN may_rebuild
 			THEN haops_internal.printable(pg_catalog.format('REINDEX INDEX %s%s', j.concurrently, j.qualified))
 			END AS repair_statement,
-		j.indexrelid AS index_relation
-	FROM judged j;
+		j.indexrelid AS index_relation,
+		CASE WHEN may_rebuild THEN 'reindex' WHEN may_drop THEN 'drop_index' END AS repair
+	FROM judged j, LATERAL (SELECT j.state = 'failed' AND NOT j.made_again,
+		j.state IN ('half dropped', 'leftover', 'failed') AND NOT j.relispartition AND NOT EXISTS (
+			SELECT FROM pg_catalog.pg_constraint k WHERE k.conindid = j.indexrelid)) AS m (may_rebuild, may_drop);
 COMMENT ON VIEW haops_internal.invalid_indexes IS 'source of haops.invalid_indexes';
 GRANT SELECT ON haops_internal.invalid_indexes TO pg_monitor, haops_operator;
 

@@ -136,10 +136,15 @@ note_variant(Statement *statement, int64 query_id, int64 total_ns)
 	variant[place] = (Variant){query_id, total_ns};
 }
 
-/* A statement that has become much slower still is watched again at once. */
+/*
+ * A statement that has become much slower still is watched again at once. One call that waited for a lock may have
+ * opened the watch, and the others, though slow, would never come up to it.
+ */
 static void
 want(Statement *statement, double slow_ns, double urgency)
 {
+	if (statement->is_watched)
+		statement->slow_ns = Min(statement->slow_ns, slow_ns);
 	if (statement->is_watched || (sample_number < statement->rested_sample && slow_ns < 2 * statement->watched_ns))
 		return;
 	statement->slow_ns = slow_ns;
@@ -325,6 +330,7 @@ tend_slot(int number)
 {
 	Slot *slot = &slots[number];
 	const HaWatchedRun *run = ha_watch_board_run(number);
+	bool asks_too_much = slot->run_count == 0 && slot->statement->slow_ns < (double) slot->order.slow_ns;
 
 	if (run != NULL)
 	{
@@ -333,8 +339,10 @@ tend_slot(int number)
 	}
 	if (slot->run_count >= RUNS_WANTED || ha_clock_boot_us() > slot->until_us)
 		free_slot(number);
-	else if (run != NULL || slot->order.times_out != slot->statement->times_out)
+	else if (run != NULL || asks_too_much || slot->order.times_out != slot->statement->times_out)
 	{
+		if (asks_too_much)
+			slot->order.slow_ns = order_for(slot->statement).slow_ns;
 		slot->order.times_out = slot->statement->times_out;
 		(void) ha_watch_board_open(number, &slot->order);
 	}

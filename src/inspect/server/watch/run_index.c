@@ -118,6 +118,18 @@ reads_for_order(const HaStep *step)
 	return step->kind == HA_STEP_INDEX_SCAN && step->relation == step->column_relation;
 }
 
+static const char *
+keys_of(const HaWanted *wanted)
+{
+	StringInfo keys = makeStringInfo();
+
+	for (int i = 0; i < wanted->equal_count; i++)
+		appendStringInfo(keys, " %d:0", wanted->equal[i]);
+	for (int i = 0; i < wanted->sorted_count; i++)
+		appendStringInfo(keys, " %d:%d", wanted->sorted[i], wanted->option[i]);
+	return keys->data;
+}
+
 HaRunIndex
 ha_run_index(const HaRunFinding *finding)
 {
@@ -140,5 +152,6 @@ ha_run_index(const HaRunFinding *finding)
 	else
 		return index;
 	index.statement = ha_explain_index_for_measured(&wanted, finding->rows / loops, finding->other_rows / loops);
+	index.keys = keys_of(&wanted);
 	return index;
 }

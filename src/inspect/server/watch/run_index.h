@@ -15,6 +15,7 @@ typedef struct HaRunIndex
 {
 	bool exists;		   /* An index already has the columns by which the rows were discarded. */
 	const char *statement; /* This is NULL if no plain index would help, or none can be offered for pasting. */
+	const char *keys;	   /* Its columns are listed as repair/scripts/index.sql takes them, each after a space. */
 } HaRunIndex;
 
 /* The finding is one of a filter, a join or an order. This locks the table. */

@@ -17,6 +17,7 @@
 #include "libpq/pqformat.h"
 #include "runtime/server/encoding.h"
 #include "utils/builtins.h"
+#include "status/pure/repair_kind.h"
 #include "utils/fmgrprotos.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
@@ -30,7 +31,7 @@ write_reply(StringInfo message, const HaActivityRow *row, Oid user)
 {
 	pq_sendint64(message, row->id);
 	pq_sendint32(message, user);
-	for (int i = HA_RUN_TEXT; i <= HA_RUN_HOLDER; i++)
+	for (int i = HA_RUN_TEXT; i <= HA_RUN_REPAIR; i++)
 	{
 		const char *label = "";
 
@@ -48,7 +49,7 @@ ha_run_reply_read(StringInfo message, Oid *user)
 	HaActivityRow row = {pq_getmsgint64(message)};
 
 	*user = pq_getmsgint(message, sizeof(Oid));
-	for (int i = HA_RUN_TEXT; i <= HA_RUN_HOLDER; i++)
+	for (int i = HA_RUN_TEXT; i <= HA_RUN_REPAIR; i++)
 		row.label[i] = pq_getmsgrawstring(message);
 	for (int i = 0; i <= HA_RUN_HOLDER_PID; i++)
 		row.value[i] = pq_getmsgint64(message);
@@ -88,20 +89,36 @@ find_holder(HaActivityRow *row)
 		row->value[HA_RUN_HOLDER_KIND] = pg_strtoint32(SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1));
 		row->value[HA_RUN_HOLDER_PID] = pg_strtoint32(SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 2));
 		row->label[HA_RUN_HOLDER] = SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 3);
+		row->label[HA_RUN_REPAIR] = SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 4);
 	}
 	SPI_finish();
 }
 
-static const char *
-index_remedy(HaRunFinding *finding)
+static void
+advise_upkeep(HaActivityRow *row, const HaStep *step, HaRepairKind kind, const char *command, int64 rows)
+{
+	row->label[HA_RUN_REMEDY] = psprintf("%s %s", command, ha_explain_name(step->relation));
+	row->label[HA_RUN_REPAIR] = psprintf("%s %u %u " INT64_FORMAT, ha_repair_words(kind)->name, MyDatabaseId,
+										 step->relation, rows);
+}
+
+static void
+advise_index(HaRunFinding *finding, HaActivityRow *row)
 {
 	HaRunIndex index = ha_run_index(finding);
+	const HaStep *step = finding->step;
 
-	if (finding->kind != HA_FOUND_FILTER || !index.exists ||
-		!ha_run_is_stale(finding->step, finding->rows / Max(finding->step->loops, 1)))
-		return index.statement;
-	finding->kind = HA_FOUND_STALE_CHOICE;
-	return psprintf("ANALYZE %s", ha_explain_name(finding->step->relation));
+	if (finding->kind == HA_FOUND_FILTER && index.exists && ha_run_is_stale(step, finding->rows / Max(step->loops, 1)))
+	{
+		finding->kind = HA_FOUND_STALE_CHOICE;
+		advise_upkeep(row, step, HA_REPAIR_ANALYZE, "ANALYZE", step->changed_rows);
+	}
+	else if (index.statement != NULL)
+	{
+		row->label[HA_RUN_REMEDY] = index.statement;
+		row->label[HA_RUN_REPAIR] = psprintf("%s %u %u%s", ha_repair_words(HA_REPAIR_INDEX)->name, MyDatabaseId,
+											 step->column_relation, index.keys);
+	}
 }
 
 /* VACUUM and ANALYZE are for the partition itself. */
@@ -109,21 +126,20 @@ static void
 find_remedy(HaRunFinding *finding, HaActivityRow *row)
 {
 	const HaStep *step = finding->step;
-	const char **remedy = &row->label[HA_RUN_REMEDY];
 
 	if (get_rel_name(step->relation) == NULL)
 		return;
 	if (finding->kind == HA_FOUND_FILTER || finding->kind == HA_FOUND_JOIN || finding->kind == HA_FOUND_ORDER)
-		*remedy = index_remedy(finding);
+		advise_index(finding, row);
 	else if (finding->kind == HA_FOUND_ESTIMATE && ha_run_is_stale(step, finding->rows))
-		*remedy = psprintf("ANALYZE %s", ha_explain_name(step->relation));
+		advise_upkeep(row, step, HA_REPAIR_ANALYZE, "ANALYZE", step->changed_rows);
 	else if (finding->kind == HA_FOUND_DEAD_ROWS)
 	{
 		find_holder(row);
 		if (row->value[HA_RUN_HOLDER_KIND] == HA_HOLDER_NONE)
-			*remedy = psprintf("VACUUM (VERBOSE) %s", ha_explain_name(step->relation));
+			advise_upkeep(row, step, HA_REPAIR_VACUUM, "VACUUM (VERBOSE)", step->dead_rows);
 		else
-			*remedy = "TABLE haops_brief.horizon";
+			row->label[HA_RUN_REMEDY] = "TABLE haops_brief.horizon";
 	}
 }
 

@@ -1,0 +1,269 @@
+/*
+ * lock_queue.c: see lock_queue.h.
+ */
+#include "runtime/server/compat.h"
+
+#include "migration/server/lock_queue.h"
+
+#include <limits.h>
+#include <signal.h>
+
+#include "common/clock.h"
+#include "migration/server/shmem.h"
+#include "utils/memutils.h"
+#include "utils/timestamp.h"
+
+/* A client can wait so long twice, for two tables of one migration. That is still less than deadlock_timeout. */
+#define PATIENCE_MS 400
+
+/* The application gets at least this time between two attempts. */
+#define YIELD_US (1000 * HA_US_PER_MS)
+
+/* A migration has many statements, and only its first one is to wake the worker. */
+#define LINGER_US (2000 * HA_US_PER_MS)
+
+#define PASS_EVERY_MS 1
+#define LOOK_EVERY_MS 20
+
+/* The lock for which a process waits. Its partition of the lock table is held. */
+typedef struct Queue
+{
+	LOCK *lock;
+	LWLock *partition;
+} Queue;
+
+typedef struct Holder
+{
+	const PGPROC *proc;
+	LocalTransactionId transaction;
+} Holder;
+
+typedef struct Yield
+{
+	TimestampTz wait_start; /* This tells one wait of a session from its next. */
+	HaUs since_us;			/* 0 = the DDL is trying to get the lock. */
+	Holder holder;			/* This one has outlasted the last attempt. */
+} Yield;
+
+static Yield *yields;
+
+/* ---- The lock table ---- */
+
+/* The memory of a lock is never freed, so it can be read before it is known to be the right one. */
+static bool
+open_queue(const PGPROC *proc, Queue *queue)
+{
+	LOCKTAG tag;
+
+	queue->lock = *(LOCK *const volatile *) &proc->waitLock;
+	if (queue->lock == NULL)
+		return false;
+	tag = queue->lock->tag;
+	queue->partition = LockHashPartitionLock(LockTagHashCode(&tag));
+	if (!LWLockConditionalAcquire(queue->partition, LW_EXCLUSIVE))
+		return false;
+	if (proc->waitLock == queue->lock && memcmp(&tag, &queue->lock->tag, sizeof(tag)) == 0)
+		return true;
+	LWLockRelease(queue->partition);
+	return false;
+}
+
+static LOCKMASK
+conflicts_of(const Queue *queue, const PGPROC *waiter)
+{
+	return GetLocksMethodTable(queue->lock)->conflictTab[waiter->waitLockMode];
+}
+
+static TimestampTz
+wait_start_of(PGPROC *proc)
+{
+	return (TimestampTz) pg_atomic_read_u64(&proc->waitStart);
+}
+
+static bool
+has_lost_patience(PGPROC *proc)
+{
+	TimestampTz start = wait_start_of(proc);
+
+	return start != 0 && TimestampDifferenceExceeds(start, GetCurrentTimestamp(), PATIENCE_MS);
+}
+
+static bool
+is_guarded(const PGPROC *proc)
+{
+	uint32 pid = pg_atomic_read_u32(&ha_migration_shmem->session[proc - ProcGlobal->allProcs].pid);
+
+	return pid != 0 && pid == (uint32) proc->pid;
+}
+
+/* Other DDL and vacuums keep their order. Whoever waits for a transaction wants one of its rows. */
+static bool
+reads_or_writes(const Queue *queue, const PGPROC *waiter)
+{
+	return waiter->waitLockMode <= RowExclusiveLock || queue->lock->tag.locktag_type == LOCKTAG_TRANSACTION;
+}
+
+/* New holders are added at the end of the list. With `only`, no other process counts. */
+static Holder
+oldest_holder(const Queue *queue, const PGPROC *waiter, const PGPROC *only)
+{
+	for (PROCLOCK *held = NULL; (held = ha_lock_next_holder(queue->lock, held)) != NULL;)
+	{
+		const PGPROC *proc = held->tag.myProc;
+
+		if (proc != waiter && (only == NULL || proc == only) && (held->holdMask & conflicts_of(queue, waiter)) != 0)
+			return (Holder){proc, ha_local_transaction_of(proc)};
+	}
+	return (Holder){0};
+}
+
+/* ---- Yielding ---- */
+
+static bool
+holds_up_application(const Queue *queue)
+{
+	for (PGPROC *waiter = NULL; (waiter = ha_lock_next_waiter(queue->lock, waiter)) != NULL;)
+	{
+		if (reads_or_writes(queue, waiter) && has_lost_patience(waiter))
+			return true;
+	}
+	return false;
+}
+
+/* This does what ProcLockWakeup() does, as if the guarded statements were last in the queue. */
+static void
+let_pass(const Queue *queue)
+{
+	LOCKMASK ahead = 0;
+	PGPROC *next;
+
+	for (PGPROC *waiter = ha_lock_next_waiter(queue->lock, NULL); waiter != NULL; waiter = next)
+	{
+		next = ha_lock_next_waiter(queue->lock, waiter);
+		if (reads_or_writes(queue, waiter) && (conflicts_of(queue, waiter) & ahead) == 0 &&
+			!LockCheckConflicts(GetLocksMethodTable(queue->lock), waiter->waitLockMode, queue->lock,
+								waiter->waitProcLock))
+		{
+			GrantLock(queue->lock, waiter->waitProcLock, waiter->waitLockMode);
+			ProcWakeup(waiter, PROC_WAIT_STATUS_OK);
+		}
+		else if (!is_guarded(waiter))
+			ahead |= LOCKBIT_ON(waiter->waitLockMode);
+	}
+}
+
+/* This function returns whether the statement is yielding. */
+static bool
+yield_or_try(const Queue *queue, PGPROC *ddl, Yield *yield)
+{
+	Holder holder = oldest_holder(queue, ddl, NULL);
+	bool has_gone = holder.proc != yield->holder.proc || holder.transaction != yield->holder.transaction;
+	HaUs now_us = ha_clock_boot_us();
+
+	if (yield->wait_start != wait_start_of(ddl) || (has_gone && now_us - yield->since_us > YIELD_US))
+		*yield = (Yield){.wait_start = wait_start_of(ddl)};
+	if (yield->since_us == 0 && holds_up_application(queue))
+	{
+		yield->since_us = now_us;
+		yield->holder = holder;
+	}
+	if (yield->since_us != 0)
+		let_pass(queue);
+	return yield->since_us != 0;
+}
+
+/* ---- Canceling ---- */
+
+/* This function returns the pid of a reader or writer that waits for what this transaction holds, or 0. */
+static int
+victim_of(const PGPROC *ddl)
+{
+	for (PGPROC *proc = ProcGlobal->allProcs; proc < ProcGlobal->allProcs + ha_shmem_process_count(); proc++)
+	{
+		Queue queue;
+		bool is_victim;
+
+		if (proc->waitLock == NULL || !has_lost_patience(proc) || is_guarded(proc) || !open_queue(proc, &queue))
+			continue;
+		is_victim = reads_or_writes(&queue, proc) && oldest_holder(&queue, proc, ddl).proc != NULL;
+		LWLockRelease(queue.partition);
+		if (is_victim)
+			return proc->pid;
+	}
+	return 0;
+}
+
+/* The statement cannot go on while its queue is held, so the signal cannot hit a later one. */
+static void
+cancel(PGPROC *ddl, HaGuardedSession *session, int victim)
+{
+	const PGPROC *blocker;
+	Queue queue;
+
+	if (!open_queue(ddl, &queue))
+		return;
+	blocker = oldest_holder(&queue, ddl, NULL).proc;
+	if (blocker == NULL)
+		blocker = ha_lock_next_waiter(queue.lock, NULL);
+	if (is_guarded(ddl) && has_lost_patience(ddl))
+	{
+		pg_atomic_write_u32(&session->blocker_pid, blocker->pid);
+		pg_atomic_write_u32(&session->victim_pid, victim);
+		(void) kill(ddl->pid, SIGINT);
+	}
+	LWLockRelease(queue.partition);
+}
+
+/* ---- All guarded sessions ---- */
+
+/* This function returns whether it is to be called again at once. */
+static bool
+serve_session(uint32 number)
+{
+	HaGuardedSession *session = &ha_migration_shmem->session[number];
+	PGPROC *ddl = &ProcGlobal->allProcs[number];
+	bool is_yielding = false;
+	bool waits_for_table;
+	Queue queue;
+	int victim;
+
+	if (!open_queue(ddl, &queue))
+		return ddl->waitLock != NULL;
+	waits_for_table = queue.lock->tag.locktag_type == LOCKTAG_RELATION && !reads_or_writes(&queue, ddl);
+	if (waits_for_table)
+		is_yielding = yield_or_try(&queue, ddl, &yields[number]);
+	LWLockRelease(queue.partition);
+	if (!waits_for_table || !has_lost_patience(ddl) || pg_atomic_read_u32(&session->victim_pid) != 0)
+		return is_yielding;
+	victim = victim_of(ddl);
+	if (victim != 0)
+		cancel(ddl, session, victim);
+	return is_yielding;
+}
+
+int
+ha_lock_queue_serve(void)
+{
+	static HaUs watch_until_us;
+	HaUs now_us = ha_clock_boot_us();
+	bool is_urgent = false;
+
+	/* The flag is cleared before the last look, so a session that this look misses will set the latch. */
+	if (now_us > watch_until_us)
+		(void) pg_atomic_exchange_u32(&ha_migration_shmem->is_watched, false);
+	for (uint32 i = 0; i < ha_shmem_process_count(); i++)
+	{
+		if (!is_guarded(&ProcGlobal->allProcs[i]))
+			continue;
+		if (yields == NULL)
+			yields = MemoryContextAllocZero(TopMemoryContext, sizeof(Yield) * ha_shmem_process_count());
+		watch_until_us = now_us + LINGER_US;
+		is_urgent |= serve_session(i);
+	}
+	if (now_us > watch_until_us)
+		return INT_MAX;
+	pg_atomic_write_u32(&ha_migration_shmem->is_watched, true);
+	if (is_urgent)
+		return PASS_EVERY_MS;
+	return LOOK_EVERY_MS;
+}

@@ -1,0 +1,28 @@
+/*
+ * shmem.h: the shared memory of this domain, with one element for each process of the server.
+ */
+#ifndef HA_MIGRATION_SERVER_SHMEM_H
+#define HA_MIGRATION_SERVER_SHMEM_H
+
+#include "runtime/server/shmem.h"
+
+typedef struct HaGuardedSession
+{
+	/* The session writes its pid while it runs guarded DDL. The next process in its place has another one. */
+	pg_atomic_uint32 pid;
+
+	/* The sender worker writes these two before it cancels the statement. */
+	pg_atomic_uint32 victim_pid;
+	pg_atomic_uint32 blocker_pid; /* 0 stands for a prepared transaction. */
+} HaGuardedSession;
+
+typedef struct HaMigrationShmem
+{
+	pg_atomic_uint32 is_watched; /* The sender worker is looking often, and need not be woken. */
+	HaGuardedSession session[FLEXIBLE_ARRAY_MEMBER];
+} HaMigrationShmem;
+
+extern HaMigrationShmem *ha_migration_shmem;
+extern const HaShmemPart ha_migration_shmem_part;
+
+#endif
