@@ -222,11 +222,12 @@ sub cards
 	my $leader = $self->names > 1 ? $self->likely_leader : 'n1';
 	my %known = map { $_->{id} => $_ } @{ JSON::PP::decode_json($self->sql($leader,
 		"SELECT coalesce(jsonb_agg(n), '[]') FROM (SELECT alert_id || '-' || transition AS id, rule, kind,
+			content ->> 'number' AS number, content ->> 'repair' AS repair,
 			concat_ws(' ', rule, labels, summary) AS subject
 		FROM haops.alert_notification JOIN haops.alert_history USING (alert_id)) n")) };
 	my @cards;
 
-	for my $message (@messages)
+	for my $message (grep { $_->{title} !~ /was repaired/ } @messages)
 	{
 		my @ids = @{ $message->{ids} } ? @{ $message->{ids} } : '';
 
@@ -236,7 +237,21 @@ sub cards
 			others => $#ids, at => $message->{wall_s}, title => $message->{title}, text => $message->{text} } }
 		  0 .. $#ids;
 	}
+	$_->{text} .= $self->{fixed}{ $_->{id} // '' } // '' for @cards;
 	return @cards;
+}
+
+# Runs the repair of a card, if it has one, and returns how that has ended. What the command has printed then counts as
+# part of the card.
+sub fix
+{
+	my ($self, $card) = @_;
+	local $HaOps::DEADLINE = 300;
+
+	return '' if !$card || !$card->{repair};
+	my ($status, @said) = $self->run(qw(pg_haops fix --yes --data), $self->data('n1'), $card->{number});
+	$self->{fixed}{ $card->{id} } = "\n" . join '', @said;
+	return $status == 0 ? $card->{repair} : 'FAILED';
 }
 
 sub verdict

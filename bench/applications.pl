@@ -196,20 +196,24 @@ sub run
 	$stage->();
 	my $began = time;
 	Shop::pause_until($began + WATCH_S);
+	my $of_incident = sub {
+		grep { $_->{at} > $began - 1 && $_->{at} < $began + WATCH_S && $_->{kind} ne 'resolved' && !$_->{place} } @_;
+	};
+	my $repair = $shop->fix($of_incident->($shop->cards));
 	my @all = $shop->cards;
-	my @cards = grep { $_->{at} > $began - 1 && $_->{kind} ne 'resolved' && !$_->{place} } @all;
+	my @cards = $of_incident->(@all);
 	my $verdict = @cards && $cards[0]{at} > $began + LIMIT_S ? 'LATE' : Shop::verdict($incident, @cards);
 
-	printf "%-22s %-22s %8s %14d  %s\n", $incident->{name},
-	  @cards ? ($cards[0]{rule}, sprintf('%.0f', $cards[0]{at} - $began)) : qw(- -), $earlier, $verdict;
+	printf "%-22s %-22s %8s %14d  %-9s %s\n", $incident->{name},
+	  @cards ? ($cards[0]{rule}, sprintf('%.0f', $cards[0]{at} - $began)) : qw(- -), $earlier, $repair || '-', $verdict;
 	Shop::print_card($_, $began, 1) for $option{cards} || $verdict !~ /^ok/ ? @all : ();
 	$shop->end;
-	return scalar($verdict =~ /^ok/);
+	return $verdict =~ /^ok/ && $repair ne 'FAILED';
 }
 
 Programs::install();
 system(qw(cc -shared -fPIC bench/slow_flush.c -o), "$ENV{TMPDIR}/slow_flush.so") == 0 or die "bench: cc has failed\n";
-printf "%-22s %-22s %8s %14s  %s\n", qw(incident rule delay_s earlier_cards verdict);
+printf "%-22s %-22s %8s %14s  %-9s %s\n", qw(incident rule delay_s earlier_cards fix verdict);
 my @children;
 for my $i (0 .. $#incidents)
 {

@@ -83,18 +83,21 @@ sub spills
 	return replace(0.5, sub { sprintf $ranks, 500 }, sub { sprintf $ranks, 80000 });
 }
 
+# The planner expects one row of each table, and so compares every order of the batch with every payment.
 sub new_batch
 {
-	my $unpaid = 'SELECT count(p.id) FROM orders o LEFT JOIN payment p ON p.id = o.customer WHERE batch = ';
+	my $paid = 'SELECT count(*) FROM orders o JOIN payment p ON p.customer = o.customer AND p.batch = o.batch
+		WHERE o.batch = ' =~ s/\s+/ /gr;
 
 	orders(30000);
 	$shop->deploy('UPDATE orders SET batch = id % 50; CREATE INDEX ON orders (batch);
-		ALTER TABLE orders SET (autovacuum_enabled = off);
-		CREATE TABLE payment AS SELECT generate_series(1, 2000) AS id',
+		CREATE TABLE payment AS SELECT customer, batch FROM orders; CREATE INDEX ON payment (batch);
+		ALTER TABLE orders SET (autovacuum_enabled = off); ALTER TABLE payment SET (autovacuum_enabled = off)',
 		'SELECT pg_stat_force_next_flush()', 'VACUUM ANALYZE orders, payment');
-	my $switch = replace(2, sub { $unpaid . upto(49) }, sub { $unpaid . 50 });
+	my $switch = replace(2, sub { $paid . upto(49) }, sub { $paid . 50 });
 	return sub {
-		$shop->deploy('INSERT INTO orders (customer, batch) SELECT g, 50 FROM generate_series(1, 600) g');
+		$shop->deploy("INSERT INTO $_ (customer, batch) SELECT g, 50 FROM generate_series(1, 900) g")
+		  for qw(orders payment);
 		$switch->();
 		return;
 	};
@@ -148,7 +151,7 @@ sub lock_before_slowdown
 	return sub { $shop->deploy('CREATE TABLE work_orders (id int PRIMARY KEY)'); return $crawl->() };
 }
 
-my $new_index = qr/Run: CREATE INDEX .* ON public.orders \(customer\)/;
+my $new_index = qr/CREATE INDEX .* ON public.orders \(customer\)/;
 my @incidents = grep { $_->{name} =~ ($option{only} // '.') } (
 	{ name => 'foreign key', prepare => \&foreign_key,
 		names => { key => qr/foreign key of_customer/, fix => qr/CREATE INDEX .* ON public.consent/ } },
@@ -157,7 +160,7 @@ my @incidents = grep { $_->{name} =~ ($option{only} // '.') } (
 		names => { DDL => qr/DROP INDEX by_customer/, fix => $new_index } },
 	{ name => 'spills', prepare => \&spills, names => { cause => qr/MB of temporary files/ } },
 	{ name => 'new batch', prepare => \&new_batch,
-		names => { cause => qr/table public.orders are stale/, fix => qr/ANALYZE public.orders/ } },
+		names => { cause => qr/table public.(?:orders|payment) are stale/, fix => qr/ANALYZE public/ } },
 	{ name => 'prepared elsewhere', prepare => \&prepared_elsewhere,
 		names => { cause => qr/dead rows/, holder => qr/prepared transaction payroll/ } },
 	{ name => 'timeout', prepare => sub { dropped_index(900000, 2, 'SET statement_timeout = 20; ') },
@@ -166,15 +169,6 @@ my @incidents = grep { $_->{name} =~ ($option{only} // '.') } (
 		other_cards => qr/OFFSET skips/ },
 	{ name => 'lock before', prepare => \&lock_before_slowdown, names => { cause => qr/OFFSET skips/ },
 		wrong => qr/DDL|plan before/ });
-
-sub cure
-{
-	my ($cure, $card) = @_;
-	my ($statement) = $card->{text} =~ /Run: ((?:CREATE INDEX|ANALYZE) .*?);/;
-
-	return $cure->() if $cure;
-	return $statement && $shop->deploy($statement);
-}
 
 sub judge
 {
@@ -209,18 +203,20 @@ sub run
 	Shop::pause_until($began + WATCH_S);
 	my ($first) = $own_cards->();
 	my $cured = time;
-	cure($cure, $first) if $first;
+	my $repair = $shop->fix($first);
+	$cure->() if $cure && $first && !$repair;
 	Shop::pause_until($cured + RESOLVE_S);
 	my ($verdict, $resolved_s) = judge($incident, $cured, $own_cards->());
 
-	printf "%-20s %-22s %8s %11s  %s\n", $incident->{name},
-	  $first ? ($first->{rule}, sprintf('%.0f', $first->{at} - $began)) : qw(- -), $resolved_s // '-', $verdict;
+	printf "%-20s %-22s %8s %11s  %-9s %s\n", $incident->{name},
+	  $first ? ($first->{rule}, sprintf('%.0f', $first->{at} - $began)) : qw(- -), $resolved_s // '-',
+	  $repair || '-', $verdict;
 	Shop::print_card($_, $began, 1) for $option{cards} || $verdict !~ /^ok/ ? $shop->cards : ();
 	$shop->end;
-	return scalar($verdict =~ /^ok/);
+	return $verdict =~ /^ok/ && $repair ne 'FAILED';
 }
 
-printf "%-20s %-22s %8s %11s  %s\n", qw(incident rule delay_s resolved_s verdict);
+printf "%-20s %-22s %8s %11s  %-9s %s\n", qw(incident rule delay_s resolved_s fix verdict);
 my @children;
 for my $incident (@incidents)
 {

@@ -191,21 +191,23 @@ sub stage_all
 sub report
 {
 	my ($began) = @_;
+	$_->{repair} = $shop->fix(cards_of($_, $shop->cards)) for @incidents;
 	my @cards = $shop->cards;
 	my %errors = $shop->client_errors;
-	my $row = "%-18s %-22s %8s %12s  %s\n";
+	my $row = "%-18s %-22s %8s %12s  %-12s %s\n";
 	my $failed = 0;
 
-	printf $row, qw(incident rule delay_s threshold_s verdict);
+	printf $row, qw(incident rule delay_s threshold_s fix verdict);
 	for my $incident (@incidents)
 	{
 		my @own = cards_of($incident, @cards);
 		my $verdict = Shop::verdict($incident, @own);
 
 		printf $row, $incident->{name}, @own ? $own[0]{rule} : '-',
-		  map({ @own && $_ ? sprintf('%.0f', $own[0]{at} - $_) : '-' } @$incident{qw(began passed)}), $verdict;
+		  map({ @own && $_ ? sprintf('%.0f', $own[0]{at} - $_) : '-' } @$incident{qw(began passed)}),
+		  $incident->{repair} || '-', $verdict;
 		$_->{staged} = 1 for @own;
-		$failed++ if $verdict !~ /^ok/;
+		$failed++ if $verdict !~ /^ok/ || $incident->{repair} eq 'FAILED';
 	}
 	print "\nErrors of clients: ", join(', ', map { "$errors{$_} x $_" } sort keys %errors), "\n";
 	for my $staged ($option{cards} ? 1 : (), 0)
