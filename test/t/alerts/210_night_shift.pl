@@ -174,7 +174,7 @@ for my $language (qw(en zh))
 	$said =~ s/^(Since TIME)\./$1, for DURATION./mg;    # within its first second it has none
 	$said =~ s/^(始于 TIME)。/$1，已持续 DURATION。/mg;
 	$said =~ s/[\d.]+( MB| %| transactions| of 94|\s个，)/N$1/g;
-	$said =~ s/(session|会话|The value is now|当前值为|已达) \d+(?:\.\d+)?(?: 万)?/$1 N/g;
+	$said =~ s/(session|会话|haops fix|haops silence|The value is now|当前值为|已达) \d+(?:\.\d+)?(?: 万)?/$1 N/g;
 	$said =~ tr/\x{1F534}\x{1F7E0}\x{1F7E2}\x{1F535}/!?+./;    # red, orange, green, blue
 	utf8::encode($said);
 	HaBackup::write_file("$ENV{HA_NIGHT}/night_shift.$language.txt", $said) if $ENV{HA_NIGHT};
