@@ -23,6 +23,7 @@ ha_alert_command_run(const HaCommand *command, HaReach *reach, HaExit (*work)(Ha
 	HaExit code;
 
 	ha_operator_account(actor); /* The program is about to become the server's user. */
+	ha_fault_keeps_utf8 = true; /* A name must be readable before its repair is confirmed, in either language. */
 	client.reach = reach;
 	client.actor = actor;
 	if (!ha_reach_open(reach, command, &code))

@@ -744,6 +744,7 @@ AS $catalog$ SELECT jsonb_object_agg(code, jsonb_build_object('en', en, 'zh', zh
 	'Nothing hurt in this period: there was no outage or alert, and no notable slowdown, error, lock wait or growth.',
 	'本期没有造成影响的问题：没有中断和告警，也没有明显的语句变慢、错误、锁等待或表增长。'),
 ('summary.load', '%s transactions, with %s active sessions on average', '共 %s 个事务，平均活跃会话 %s 个'),
+('summary.sessions', '%s active sessions on average', '平均活跃会话 %s 个'),
 ('fact.availability', 'Availability was %s, with %s without writes, apart from planned switchovers',
 	'可用率为 %s，无法写入的时间共 %s（不含计划内切换）'),
 ('fact.availability_bound', 'Availability was at most %s, with at least %s without writes',

@@ -43,6 +43,13 @@ may_take_strong_locks(Node *statement)
 	}
 }
 
+/* A dump that passed would hold the DDL up for its whole length. Its parallel workers fail while DDL is queued. */
+static bool
+locks_for_dump(Node *statement)
+{
+	return IsA(statement, LockStmt) && ((LockStmt *) statement)->mode == AccessShareLock;
+}
+
 static void
 mark(HaGuardedSession *session)
 {
@@ -89,7 +96,8 @@ raise_blocked(HaGuardedSession *session)
 				   describe((int) pg_atomic_read_u32(&session->blocker_pid))),
 			errdetail("This transaction already holds a lock for which %s is waiting, and %s is on.",
 					  describe((int) pg_atomic_read_u32(&session->victim_pid)), HA_LOCK_GUARD_SETTING),
-			errhint("Try again when the blocker has finished, or change one table in each transaction."));
+			errhint(
+				"Try again when the blocker has finished. Statements in transactions of their own hold fewer locks."));
 }
 
 static ProcessUtility_hook_type
@@ -106,6 +114,21 @@ process_utility(PlannedStmt *statement, const char *text, bool read_only_tree, P
 {
 	HaGuardedSession *session;
 
+	if (locks_for_dump(statement->utilityStmt))
+	{
+		session = &ha_migration_shmem->session[ha_my_proc_number()];
+		pg_atomic_write_u32(&session->dumping_pid, MyProcPid);
+		PG_TRY();
+		{
+			next_hook()(statement, text, read_only_tree, context, params, environment, dest, completion);
+		}
+		PG_FINALLY();
+		{
+			pg_atomic_write_u32(&session->dumping_pid, 0);
+		}
+		PG_END_TRY();
+		return;
+	}
 	if (!is_on || is_marked || !may_take_strong_locks(statement->utilityStmt))
 	{
 		next_hook()(statement, text, read_only_tree, context, params, environment, dest, completion);

@@ -40,9 +40,11 @@ typedef struct Holder
 
 typedef struct Yield
 {
-	TimestampTz wait_start; /* This tells one wait of a session from its next. */
-	HaUs since_us;			/* 0 = the DDL is trying to get the lock. */
-	Holder holder;			/* This one has outlasted the last attempt. */
+	TimestampTz wait_start;	   /* This tells one wait of a session from its next. */
+	TimestampTz queued_since;  /* The application has waited behind this attempt since then, */
+	TimestampTz blocked_since; /* and since then for a lock that the DDL's transaction holds. */
+	HaUs since_us;			   /* 0 = the DDL is trying to get the lock. */
+	Holder holder;			   /* This one has outlasted the last attempt. */
 } Yield;
 
 static Yield *yields;
@@ -81,11 +83,20 @@ wait_start_of(PGPROC *proc)
 }
 
 static bool
-has_lost_patience(PGPROC *proc)
+is_past_patience(TimestampTz start)
 {
-	TimestampTz start = wait_start_of(proc);
-
 	return start != 0 && TimestampDifferenceExceeds(start, GetCurrentTimestamp(), PATIENCE_MS);
+}
+
+/* The first wait is remembered, because clients with a short lock_timeout give up one after the other. */
+static bool
+loses_patience(PGPROC *waiter, TimestampTz *since)
+{
+	TimestampTz start = wait_start_of(waiter);
+
+	if (start != 0 && (*since == 0 || start < *since))
+		*since = start;
+	return is_past_patience(*since);
 }
 
 static bool
@@ -96,10 +107,14 @@ is_guarded(const PGPROC *proc)
 	return pid != 0 && pid == (uint32) proc->pid;
 }
 
-/* Other DDL and vacuums keep their order. Whoever waits for a transaction wants one of its rows. */
+/* Other DDL, vacuums and dumps keep their order. Whoever waits for a transaction wants one of its rows. */
 static bool
 reads_or_writes(const Queue *queue, const PGPROC *waiter)
 {
+	HaGuardedSession *session = &ha_migration_shmem->session[waiter - ProcGlobal->allProcs];
+
+	if (pg_atomic_read_u32(&session->dumping_pid) == (uint32) waiter->pid)
+		return false;
 	return waiter->waitLockMode <= RowExclusiveLock || queue->lock->tag.locktag_type == LOCKTAG_TRANSACTION;
 }
 
@@ -120,11 +135,11 @@ oldest_holder(const Queue *queue, const PGPROC *waiter, const PGPROC *only)
 /* ---- Yielding ---- */
 
 static bool
-holds_up_application(const Queue *queue)
+holds_up_application(const Queue *queue, Yield *yield)
 {
 	for (PGPROC *waiter = NULL; (waiter = ha_lock_next_waiter(queue->lock, waiter)) != NULL;)
 	{
-		if (reads_or_writes(queue, waiter) && has_lost_patience(waiter))
+		if (reads_or_writes(queue, waiter) && loses_patience(waiter, &yield->queued_since))
 			return true;
 	}
 	return false;
@@ -160,9 +175,14 @@ yield_or_try(const Queue *queue, PGPROC *ddl, Yield *yield)
 	bool has_gone = holder.proc != yield->holder.proc || holder.transaction != yield->holder.transaction;
 	HaUs now_us = ha_clock_boot_us();
 
-	if (yield->wait_start != wait_start_of(ddl) || (has_gone && now_us - yield->since_us > YIELD_US))
+	if (yield->wait_start != wait_start_of(ddl))
 		*yield = (Yield){.wait_start = wait_start_of(ddl)};
-	if (yield->since_us == 0 && holds_up_application(queue))
+	if (yield->since_us != 0 && has_gone && now_us - yield->since_us > YIELD_US)
+	{
+		yield->since_us = 0;
+		yield->queued_since = 0;
+	}
+	if (yield->since_us == 0 && holds_up_application(queue, yield))
 	{
 		yield->since_us = now_us;
 		yield->holder = holder;
@@ -176,21 +196,37 @@ yield_or_try(const Queue *queue, PGPROC *ddl, Yield *yield)
 
 /* This function returns the pid of a reader or writer that waits for what this transaction holds, or 0. */
 static int
-victim_of(const PGPROC *ddl)
+victim_of(const PGPROC *ddl, Yield *yield)
 {
 	for (PGPROC *proc = ProcGlobal->allProcs; proc < ProcGlobal->allProcs + ha_shmem_process_count(); proc++)
 	{
 		Queue queue;
 		bool is_victim;
 
-		if (proc->waitLock == NULL || !has_lost_patience(proc) || is_guarded(proc) || !open_queue(proc, &queue))
+		if (proc->waitLock == NULL || is_guarded(proc) || !open_queue(proc, &queue))
 			continue;
-		is_victim = reads_or_writes(&queue, proc) && oldest_holder(&queue, proc, ddl).proc != NULL;
+		is_victim = reads_or_writes(&queue, proc) && oldest_holder(&queue, proc, ddl).proc != NULL &&
+			loses_patience(proc, &yield->blocked_since);
 		LWLockRelease(queue.partition);
 		if (is_victim)
 			return proc->pid;
 	}
 	return 0;
+}
+
+/* PostgreSQL would cancel such a worker after deadlock_timeout, for which the DDL's victims cannot wait. */
+static bool
+cancels_autovacuum(const Queue *queue, const PGPROC *ddl)
+{
+	for (PROCLOCK *held = NULL; (held = ha_lock_next_holder(queue->lock, held)) != NULL;)
+	{
+		const PGPROC *proc = held->tag.myProc;
+		uint8 flags = proc->statusFlags & (PROC_IS_AUTOVACUUM | PROC_VACUUM_FOR_WRAPAROUND);
+
+		if (flags == PROC_IS_AUTOVACUUM && (held->holdMask & conflicts_of(queue, ddl)) != 0)
+			return kill(proc->pid, SIGINT) == 0;
+	}
+	return false;
 }
 
 /* The statement cannot go on while its queue is held, so the signal cannot hit a later one. */
@@ -205,7 +241,7 @@ cancel(PGPROC *ddl, HaGuardedSession *session, int victim)
 	blocker = oldest_holder(&queue, ddl, NULL).proc;
 	if (blocker == NULL)
 		blocker = ha_lock_next_waiter(queue.lock, NULL);
-	if (is_guarded(ddl) && has_lost_patience(ddl))
+	if (is_guarded(ddl) && is_past_patience(wait_start_of(ddl)) && !cancels_autovacuum(&queue, ddl))
 	{
 		pg_atomic_write_u32(&session->blocker_pid, blocker->pid);
 		pg_atomic_write_u32(&session->victim_pid, victim);
@@ -233,9 +269,9 @@ serve_session(uint32 number)
 	if (waits_for_table)
 		is_yielding = yield_or_try(&queue, ddl, &yields[number]);
 	LWLockRelease(queue.partition);
-	if (!waits_for_table || !has_lost_patience(ddl) || pg_atomic_read_u32(&session->victim_pid) != 0)
+	if (!waits_for_table || !is_past_patience(wait_start_of(ddl)) || pg_atomic_read_u32(&session->victim_pid) != 0)
 		return is_yielding;
-	victim = victim_of(ddl);
+	victim = victim_of(ddl, &yields[number]);
 	if (victim != 0)
 		cancel(ddl, session, victim);
 	return is_yielding;

@@ -11,6 +11,9 @@ typedef struct HaGuardedSession
 	/* The session writes its pid while it runs guarded DDL. The next process in its place has another one. */
 	pg_atomic_uint32 pid;
 
+	/* It writes its pid here while it locks tables as a dump does, whether its own guard is on or not. */
+	pg_atomic_uint32 dumping_pid;
+
 	/* The sender worker writes these two before it cancels the statement. */
 	pg_atomic_uint32 victim_pid;
 	pg_atomic_uint32 blocker_pid; /* 0 stands for a prepared transaction. */

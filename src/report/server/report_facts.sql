@@ -72,8 +72,10 @@ AS $$
 		FROM ROWS FROM (json_to_recordset(haops_internal.report_lines(report, 64))
 			AS (transactions numeric, recorded_ms numeric, load numeric)) WITH ORDINALITY)
 	SELECT haops_internal.msg_join('. ',
-		haops_internal.msg('summary.load', haops_internal.report_number(this.transactions),
-			haops_internal.report_number(round(this.load, 2))),
+		coalesce(
+			haops_internal.msg('summary.load', haops_internal.report_number(this.transactions),
+				haops_internal.report_number(round(this.load, 2))),
+			haops_internal.msg('summary.sessions', haops_internal.report_number(round(this.load, 2)))),
 		haops_internal.msg('fact.trend',
 			to_char(100 * this.rate / nullif(earlier.rate, 0) - 100, 'FMS999999990') || ' %',
 			haops_internal.report_number(round(earlier.load, 2))))

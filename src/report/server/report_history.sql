@@ -161,6 +161,7 @@ COMMENT ON FUNCTION haops_internal.report_load IS
 'the average active sessions of all members in up to 168 steps; recorded is the part of a step that has samples';
 
 -- The load is that of whole servers. The other kinds of history are limited to the report's database as they are read.
+-- A database's own count of transactions comes late and includes those of workers, so it is not given.
 CREATE FUNCTION haops_internal.report_work("from" timestamptz, "to" timestamptz, of_database text,
 	OUT transactions numeric, OUT connections numeric, OUT active numeric, OUT waited_s numeric)
 RETURNS SETOF record
@@ -170,8 +171,7 @@ AS $$
 	SELECT sum(value[2]), sum(value[3]), sum(value[4] + value[5] + value[6] + value[7] + value[8]), sum(value[7])
 	FROM haops_internal.history_of('load', $1, $2) HAVING of_database IS NULL
 	UNION ALL
-	SELECT (SELECT sum(value[7] + value[8]) FROM haops_internal.history_of('databases', $1, $2)),
-		(SELECT coalesce(sum(value[1]), 0) FROM haops_internal.history_of('connections', $1, $2)),
+	SELECT NULL, (SELECT coalesce(sum(value[1]), 0) FROM haops_internal.history_of('connections', $1, $2)),
 		coalesce(sum(value[1]), 0), coalesce(sum(value[1]) FILTER (WHERE label[5] = 'Lock'), 0)
 	FROM haops_internal.history_of('sessions', $1, $2, ~32) HAVING of_database IS NOT NULL
 $$;

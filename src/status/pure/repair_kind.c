@@ -9,7 +9,8 @@
 	{"The session ends, and its transaction is rolled back. That cannot be undone.", \
 	 "会话将被终止，其事务将回滚。此操作无法撤销。"}
 #define ONLY_LOAD \
-	{"Nothing is lost, and no session is blocked. It adds I/O.", "不会丢失数据，也不会阻塞其他会话，但会增加 I/O。"}
+	{"Nothing is lost. It adds I/O, and DDL on this table waits for it.", \
+	 "不会丢失数据，但会增加 I/O，该表上的 DDL 需等待其结束。"}
 
 static const HaRepairWords words[HA_REPAIR_KIND_COUNT] = {
 	[HA_REPAIR_NONE] = {"", {"", ""}, {"", ""}, {"", ""}},
@@ -49,8 +50,8 @@ static const HaRepairWords words[HA_REPAIR_KIND_COUNT] = {
 		  "这些连接的临时表和参数将丢失，应用需要重新连接。此操作无法撤销。"}},
 	[HA_REPAIR_SLOT] = {"slot",
 						{"drop the slot", "删除复制槽"},
-						{"No consumer is reading this slot, and it has not advanced.",
-						 "该复制槽无人读取，也没有推进。"},
+						{"No consumer is reading this slot, and it has not advanced during this alert.",
+						 "该复制槽无人读取，在本次告警期间也没有推进。"},
 						{"If its consumer returns, it must copy everything again. That cannot be undone.",
 						 "消费端若恢复，需要重新全量同步。此操作无法撤销。"}},
 	[HA_REPAIR_REINDEX] = {"reindex",

@@ -37,7 +37,7 @@ my @cases = (
 	[ 'a foreign key', 'BEGIN; DELETE FROM contact WHERE id = 2 RETURNING id; ROLLBACK', 2, 'DELETE FROM contact',
 		qr/^Seq Scan on public\.consent\|CREATE INDEX .* ON public\.consent \(contact\).*Foreign Key of_contact/s ],
 	[ 'skipped rows', 'SELECT id FROM big ORDER BY id OFFSET 150000 LIMIT 1', 150001, 'OFFSET', qr/^Limit\|\|/ ],
-	[ 'a spill', 'SELECT count(*) FROM (SELECT FROM big ORDER BY reverse(note) OFFSET 0) s', 200000, 'reverse',
+	[ 'a spill', 'SELECT count(*) FROM (SELECT FROM big ORDER BY note DESC OFFSET 0) s', 200000, 'note DESC',
 		qr/^Sort\|.*spilled=/s ],
 	[ 'a function', 'SELECT notes(7)', 7, 'SELECT notes', qr/^Seq Scan on public\.big$index.*Nested statement/s ],
 	[ 'a trigger', 'INSERT INTO audited VALUES (7) RETURNING id', 7, 'INTO audited',
@@ -102,4 +102,16 @@ my $settings = "auto_explain.log_min_duration = '1h'\nauto_explain.log_analyze =
 
 subtest 'alone' => sub { story('pg_haops, pg_stat_statements', '') };
 subtest 'beside neighbours' => sub { story(join(', ', @neighbours, 'pg_haops'), $settings) };
+
+subtest 'a slow COMMIT is no statement' => sub {
+	my $server = HaOps->plain(options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\n");
+	my $sleeps = q{FROM haops.session_history() WHERE wait_event = 'PgSleep'};
+
+	$server->sql('n1', q{CREATE EXTENSION pg_haops; CREATE TABLE late (id int);
+		CREATE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(3); RETURN NULL; END';
+		CREATE CONSTRAINT TRIGGER pause AFTER INSERT ON late INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION pause()});
+	$server->session('n1')->do('BEGIN; INSERT INTO late VALUES (1); COMMIT');
+	is($server->until_true(sub { $server->sql('n1', "SELECT bool_or(queryid IS NOT NULL) $sleeps") }, 'it is recorded'),
+		'f', 'so its waits have no query id');
+};
 done_testing();

@@ -85,7 +85,9 @@ subtest 'a dropped index' => sub {
 		'the times');
 	like($card, qr/Generic plan before: Bitmap Index Scan using good on rental. Now: Seq Scan on rental/, 'the plans');
 	like($card, qr/DDL at that time: DROP INDEX good/, 'the DDL');
-	like($card, qr/CREATE INDEX CONCURRENTLY \w+ ON public.rental \(customer\); -- psql -d postgres/, 'and the fix');
+	like($card, qr/To run CREATE INDEX: pg_haops fix \d+/, 'and the fix');
+	like($story->sql('SELECT (haops.fix(max(number), dry_run => true)).statements FROM haops.alerts WHERE repair > $$$$'),
+		qr/^CREATE INDEX CONCURRENTLY .*ON public.rental \(customer\)/, 'which builds the index');
 	like(card(qr/rental/, 'zh'), qr/DDL\S+DROP INDEX good/, 'in Chinese, too');
 	unlike($story->sql('SET ROLE operator; SELECT a::text FROM haops.alerts a UNION ALL SELECT n::text FROM
 		haops.alert_notification n UNION ALL SELECT h::text FROM haops.alert_history h'), qr/^$|max\(note\)|DROP INDEX/,

@@ -66,6 +66,32 @@ subtest 'transactions that always overlap' => sub {
 	kill 'TERM', $load;
 };
 
+subtest 'impatient clients pass, and a dump does not' => sub {
+	$report->do('BEGIN; TABLE orders');
+	$migration->begin('ALTER TABLE orders ADD patient text');
+	until_waiting($migration);
+	$other->begin('BEGIN; LOCK orders IN ACCESS SHARE MODE; COMMIT');
+	until_waiting($other);
+	my $hasty = $server->session('n1', options => '-c lock_timeout=200');
+	ok($server->until_true(sub { $hasty->error('TABLE orders') eq '' }, 'it passes'), 'a short lock_timeout');
+	is($story->sql('SELECT count(*) FROM pg_locks WHERE NOT granted'), 2, 'the dump is still behind the migration');
+	$report->do('ROLLBACK');
+	$_->finish for $migration, $other;
+};
+
+subtest 'an autovacuum gives way' => sub {
+	$story->sql('CREATE TABLE slow WITH (autovacuum_vacuum_cost_delay = 100, autovacuum_vacuum_cost_limit = 1)
+		AS SELECT generate_series(1, 200000) AS id');
+	$other->do('ALTER SYSTEM SET autovacuum = on; ALTER SYSTEM SET autovacuum_naptime = 1; SELECT pg_reload_conf()');
+	$story->until_sql(q{SELECT count(*) > 0 FROM pg_locks WHERE relation = 'slow'::regclass}, 'it has begun');
+	$migration->do(q{BEGIN; SET LOCAL deadlock_timeout = '1min'; LOCK items});
+	$migration->begin('ALTER TABLE slow ADD note text; COMMIT');
+	until_waiting($migration);
+	is($shop->error('TABLE items'), '', 'the application goes on');
+	is(eval { $migration->finish; 'done' } // $@, 'done', 'and the migration succeeds');
+	$story->sql('DROP TABLE slow');
+};
+
 my %held = (table => 'ALTER TABLE items ADD note text', row => 'UPDATE items SET id = 1');
 for my $kind (sort keys %held)
 {

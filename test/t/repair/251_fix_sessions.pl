@@ -105,6 +105,7 @@ subtest 'a prepared transaction' => sub {
 	enable('prepared_transaction', 0);
 	$story->sql(q{CREATE DATABASE "商 店"});
 	$c->session('n1', dbname => '商 店')->do(q{BEGIN; CREATE TABLE t (); PREPARE TRANSACTION 'pay''; roll'});
+	like(program('n1', 'fix', number_of('prepared'), '--dry-run'), qr/商 店/, 'English output keeps a Chinese name');
 	like($duty->do('SELECT statements, risk FROM haops.fix(' . number_of('prepared') . ')'),
 		qr/^ROLLBACK PREPARED 'pay''; roll'.*lost permanently/, 'an operator repairs it from another database');
 	ok($story->until_sql('SELECT count(*) = 0 FROM pg_prepared_xacts', 'it is gone'), 'whatever its name');
@@ -114,8 +115,18 @@ subtest 'a prepared transaction' => sub {
 
 subtest 'a slot' => sub {
 	enable('slot_unread', 1);
-	$story->sql(q{SELECT pg_create_physical_replication_slot('forgotten', true)}, 'INSERT INTO orders VALUES (1)');
+	$story->sql(q{SELECT pg_create_physical_replication_slot('forgotten', true)});
 	like(program('n2', 'fix', number_of('slot'), '--yes'), qr/^0: .*copy everything again.*has helped/s, 'is dropped');
+
+	$story->sql(q{SELECT pg_create_physical_replication_slot('polled', true)});
+	my $alert = q{FROM haops.alerts WHERE labels ->> 'slot' = 'polled' AND state = 'firing'};
+	my $number = $story->until_sql("SELECT max(number) $alert", 'another one fires');
+	$story->sql(q{UPDATE haops.alert_rule SET keep_firing_for = '1 h' WHERE enabled});
+	my $position = $story->sql(q{SELECT (pg_replication_slot_advance('polled', pg_current_wal_flush_lsn())).end_lsn});
+	$story->sql('INSERT INTO orders VALUES (1)');
+	$story->until_sql("SELECT labels ->> 'repair' LIKE '%$position' $alert", 'the rule has seen it advance');
+	like(program('n1', 'fix', $number, '--yes'), qr/^1: .*no longer holds/, 'one that is read now and then is spared');
+	$story->sql(q{SELECT pg_drop_replication_slot('polled')});
 };
 
 subtest 'a rule cannot smuggle a repair in' => sub {

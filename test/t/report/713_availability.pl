@@ -28,6 +28,7 @@ $waiter->finish;
 $c->pass_time(2);
 cmp_ok(report(qw(--database shop))->{64}[0]{waited_ms}, '>=', 3000, 'a database has its lock waits');
 is(report(qw(--database crm))->{64}[0]{waited_ms}, 0, 'and not those of another');
+is(report(qw(--database crm))->{64}[0]{transactions}, undef, 'its transactions are not known');
 
 my $stopped = time;
 $c->power_off($_) for qw(n2 n1);

@@ -10,7 +10,8 @@ use Test::More;
 
 HaOps::shorten(HISTORY_FLUSH => 1000, UPKEEP => 6000, DATABASE_SCAN => 500);
 my $options = "shared_preload_libraries = 'pg_haops, pg_stat_statements'\npg_haops.statements_interval = 1s\n"
-  . "pg_haops.health_interval = 1s\npg_haops.min_index_size = 8kB\npg_haops.election_timeout = 1s\nautovacuum = off\n";
+  . "pg_haops.health_interval = 1s\npg_haops.min_index_size = 8kB\npg_haops.election_timeout = 1s\nautovacuum = off\n"
+  . "max_prepared_transactions = 1\n";
 my $c = HaWeb->new(nodes => 2, witnesses => 1, sync => 1, options => $options);
 my ($port) = map { HaOps::free_port() } 1 .. 4;
 my %url;
@@ -184,6 +185,22 @@ subtest 'a standby shows what runs on the leader, and how to cancel it' => sub {
 	$shop->do('ROLLBACK; BEGIN');
 	is($c->sql('n1', $holder->{cancel}), '', 'and spares a session that has moved on');
 	$shop->do('ROLLBACK');
+};
+
+subtest 'a prepared transaction is listed, though it has no session' => sub {
+	$shop->do(q{BEGIN; INSERT INTO sale VALUES (0); PREPARE TRANSACTION 'pay 7'});
+	my $now = until_document('n1', '/now.json?view=running', sub { grep { !$_->{pid} } @{ $_->{running}{own} } });
+
+	is(column('app', [ grep { !$_->{pid} } @{ $now->{running}{own} } ]), 'pay 7', 'with its name');
+	$shop->do(q{ROLLBACK PREPARED 'pay 7'});
+};
+
+subtest 'rules that are all disabled watch nothing' => sub {
+	my $enabled = $c->sql('n1', 'SELECT array_agg(name) FROM haops.alert_rule WHERE enabled');
+
+	$c->sql('n1', 'UPDATE haops.alert_rule SET enabled = false');
+	is(until_document('n2', '/now.json', sub { $_->{no_rules} })->{no_rules}, 'disabled', 'and the page says so');
+	$c->sql('n1', "UPDATE haops.alert_rule SET enabled = true WHERE name = ANY ('$enabled')");
 };
 
 subtest 'a later member, and a node that was down' => sub {

@@ -186,4 +186,23 @@ subtest 'a switchover' => sub {
 		'the report opens with the availability, the backup and the disk');
 };
 
+subtest 'a commit that waits for its standby, and blocks another' => sub {
+	my $leader = $c->leader;
+	my ($standby) = grep { $_ ne $leader } qw(n1 n2);
+	my ($payer, $next) = map { $c->session($leader, application_name => $_) } qw(payer next);
+
+	$c->until_ready($leader);
+	$payer->do('CREATE TABLE balance AS SELECT 1 AS amount');
+	$c->run_ok(qw(pg_haops sync 1 --at-least 1 --data), $c->data($leader));
+	$c->stop($standby);
+	$payer->begin('UPDATE balance SET amount = 2');
+	$c->until_true(sub { $c->sql($leader, q{SELECT pid FROM pg_stat_activity WHERE wait_event = 'SyncRep'
+		AND application_name = 'payer'}) }, 'it waits');
+	$next->begin('UPDATE balance SET amount = 3');
+	my $now = until_document($leader, '/now.json', sub { @{ $_->{lock_tree}{own} // [] } == 2 });
+	is(join(' ', grep { $_ } map { !$_->{cancel} && $_->{app} } @{ $now->{lock_tree}{own} }), 'payer', 'has no command');
+	$c->start($standby);
+	$_->finish for $payer, $next;
+};
+
 done_testing();

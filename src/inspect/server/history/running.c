@@ -46,6 +46,20 @@ is_idle(const PgBackendStatus *status)
 	return status->st_state == STATE_IDLEINTRANSACTION || status->st_state == STATE_IDLEINTRANSACTION_ABORTED;
 }
 
+/*
+ * A commit that waits for standbys cannot be taken back. Ending its session would show others what no standby has.
+ * A command says so too, because the session may begin to commit before it is pasted.
+ */
+#define NOT_COMMITTING "wait_event IS DISTINCT FROM 'SyncRep'"
+
+static bool
+waits_for_standbys(const PgBackendStatus *session)
+{
+	const volatile PGPROC *proc = BackendPidGetProc(session->st_procpid);
+
+	return proc != NULL && proc->wait_event_info == WAIT_EVENT_SYNC_REP;
+}
+
 /* Each condition has a time, so the command spares what the session does later, and any later session with its pid. */
 char *
 ha_running_command(const PgBackendStatus *session, HaRunningEnd end)
@@ -53,6 +67,8 @@ ha_running_command(const PgBackendStatus *session, HaRunningEnd end)
 	const char *function = "terminate";
 	const char *condition;
 
+	if (waits_for_standbys(session))
+		return NULL;
 	if (end == HA_END_STATEMENT)
 	{
 		function = "cancel";
@@ -62,17 +78,19 @@ ha_running_command(const PgBackendStatus *session, HaRunningEnd end)
 		condition = psprintf("xact_start = '%s'", timestamptz_to_str(session->st_xact_start_timestamp));
 	else
 		condition = psprintf("state_change = '%s'", timestamptz_to_str(session->st_state_start_timestamp));
-	return psprintf("SELECT pg_%s_backend(pid) FROM pg_stat_activity WHERE pid = %d AND %s;", function,
-					session->st_procpid, condition);
+	return psprintf("SELECT pg_%s_backend(pid) FROM pg_stat_activity WHERE pid = %d AND %s AND " NOT_COMMITTING ";",
+					function, session->st_procpid, condition);
 }
 
 /* A session may hold such a lock beyond its transactions, and take another one for its next job. */
 char *
 ha_running_command_for_lock(const PgBackendStatus *session, const LOCKTAG *advisory)
 {
+	if (waits_for_standbys(session))
+		return NULL;
 	return psprintf("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid = %d AND backend_start = '%s' "
 					"AND pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND granted "
-					"AND (classid, objid, objsubid) = (%u, %u, %u));",
+					"AND (classid, objid, objsubid) = (%u, %u, %u)) AND " NOT_COMMITTING ";",
 					session->st_procpid, timestamptz_to_str(session->st_proc_start_timestamp), advisory->locktag_field2,
 					advisory->locktag_field3, advisory->locktag_field4);
 }
@@ -101,12 +119,11 @@ add_session(HaSheet *sheet, const PgBackendStatus *status)
 {
 	const volatile PGPROC *proc = BackendPidGetProc(status->st_procpid);
 	uint32 event = proc != NULL && !is_idle(status) ? proc->wait_event_info : 0;
-	const char *command = NULL;
+	const char *command;
 
-	/* A commit that waits for standbys cannot be taken back, and a member does not let it be canceled. */
 	if (is_idle(status))
 		command = ha_running_command(status, HA_END_TRANSACTION);
-	else if (event != WAIT_EVENT_SYNC_REP)
+	else
 		command = ha_running_command(status, HA_END_STATEMENT);
 	ha_sheet_add(sheet,
 				 (const char *const[]){psprintf("%d", status->st_procpid), ha_recorder_database(status->st_databaseid),
