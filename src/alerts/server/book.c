@@ -265,7 +265,7 @@ repair_of(const HaAlertEntry *entry, const HaRule *rule)
 
 	/* A slot's first position stands, so that a consumer that reads now and then is never taken for gone. */
 	if (entry->repair != NULL && ha_repair_kind(entry->repair) == HA_REPAIR_SLOT)
-		return pstrdup(entry->repair);
+		return entry->repair;
 	return ha_book_label(entry, HA_REPAIR_LABEL);
 }
 

@@ -146,7 +146,8 @@ like(said(qq{SELECT haops.silence('1 s', 'x', '$_')}), qr/silences nothing/, "6 
   for '{"rule": "commits_wait", "node": "n1"}', '{"cluster": "story"}', '{"rule": "lock_wait", "user": "app"}';
 like(said(q{SELECT haops.silence('1 s', 'x', '{"rule": "*"}')}), qr/silences all/, '6 and one that takes everything');
 my ($line) = ($receiver->taken('feishu:ops', qr/c is at 95/))[0]{text} =~ /To silence: (.*)/;
-my $silence = $story->sql($line);
+$story->cluster->run_ok(split(' ', $line), '--data', $story->cluster->data($story->sql_node));
+my $silence = $story->sql(q{SELECT max(id) FROM haops.alert_silence});
 $story->until_sql("SELECT suppressed_by FROM haops.alerts WHERE rule = 'ticking'", 'it is silenced');
 $story->sql("SELECT haops.unsilence($silence)");
 comes(qr/still warning: c is at 95/, "6 the card's line silences it, and the end of that is told");

@@ -23,7 +23,7 @@ $story->sql("CREATE TABLE a (); CREATE TABLE b (); UPDATE haops.alert_rule SET e
 my $holder = $cluster->session('n1');
 $holder->do('BEGIN; LOCK a');
 waits_for('a');
-comes(qr/warning: n1: session \d+ holds a lock.*Run: TABLE haops_brief.blockers/s, 'a session that blocks is told');
+comes(qr/warning: n1: session \d+ holds a lock.*pg_haops fix \d+/s, 'a session that blocks is told');
 $story->sql("BEGIN; LOCK b; PREPARE TRANSACTION 'left'");
 waits_for('b');
 $holder->do('COMMIT');
