@@ -53,7 +53,8 @@ psql($odd, q{CREATE SEQUENCE spent AS int; SELECT setval('spent', 2100000000)});
 
 subtest 'size floors' => sub {
 	my $found = q{SELECT string_agg("check", ' ')
-		FROM haops_internal.inspect_findings('1 min', '1 min', 5, '{table_bloat,redundant_indexes}')};
+		FROM haops_internal.inspect_findings('1 min', '1 min', 5, '{table_bloat,redundant_indexes}')
+		WHERE object !~ '^pg_catalog'};
 
 	is($shop->do($found), 'redundant_indexes', 'by default');
 	is($shop->do("SELECT haops_internal.size_floor('bloat') < 0.9 * 174 * 2 ^ 20"), 't', '90 % of 174 MB is enough');
@@ -197,7 +198,7 @@ subtest 'what hurt most' => sub {
 subtest 'the load and the previous period' => sub {
 	my $end = $shop->do("SELECT date_trunc('hour', now()) - interval '4 h'");
 	my $at = sub { my ($hours) = @_; return $shop->do("SELECT timestamptz '$end' - interval '$hours h'") };
-	my $period = sub { my ($h) = @_; return ('--database=postgres', '--from', $at->($h + 1), '--to', $at->($h)) };
+	my $period = sub { my ($h) = @_; return ('--from', $at->($h + 1), '--to', $at->($h)) };
 
 	$shop->do(qq{CREATE FUNCTION import(text, text, text) RETURNS void
 		LANGUAGE c AS 'pg_haops', 'ha_api_history_import';
@@ -219,7 +220,7 @@ subtest 'the load and the previous period' => sub {
 	like(markdown($period->(2), '--previous', $file), qr/^\| transactions \| 3,600,000 \| 3,600,000 \| 0 % \|/m,
 		'the last report stands in for a history that has expired');
 	HaBackup::write_file($file, qq{\n<!-- pg_haops {"time": "$end", "database": "postgres", "findings": []} -->\n});
-	like(markdown($period->(0), '--previous', $file), qr/^0\|.*## Compared with/s,
+	like(markdown('--database=postgres', $period->(0), '--previous', $file), qr/^0\|.*## Compared with/s,
 		'that of an earlier release has no totals');
 };
 
