@@ -5,7 +5,6 @@
  * alert ends, so that its outcome can be read.
  */
 /* global h, W, now, lang, show, clean, local, listing, parameter */
-/* exported alertButtons, actionPanel, linkedAlertNotice */
 'use strict';
 
 const PROGRESS_EVERY_MS = 1000;
@@ -59,7 +58,7 @@ function openAction(alert, verb) {
 }
 
 /** @param {{number?: number, text: string, repair?: string}} alert */
-function alertButtons(alert) {
+window.alertButtons = alert => {
 	if (!alert.number) return null;
 	if (!now.operator) return alert.repair && h('p', null, h('code', null, `pg_haops fix ${alert.number}`));
 	return h(
@@ -68,7 +67,7 @@ function alertButtons(alert) {
 		alert.repair && h('button', { onclick: () => openAction(alert, 'fix') }, W.act.open(local(alert, 'repair'))),
 		h('button', { onclick: () => openAction(alert, 'silence') }, W.act.open(W.act.silence)),
 	);
-}
+};
 
 /** @param {Object<string, string>} plan */
 function planParts(plan) {
@@ -100,7 +99,7 @@ function confirmButton(own) {
 	return null;
 }
 
-function actionPanel() {
+window.actionPanel = () => {
 	if (!action) return null;
 	const onclick = () => {
 		action = null;
@@ -113,12 +112,12 @@ function actionPanel() {
 		action.answer?.plan_id ? planParts(action.answer) : h('p', null, outcomeText(action)),
 		h('p', { key: 'buttons', class: 'buttons' }, confirmButton(action), h('button', { key: 'close', onclick }, W.act.close)),
 	);
-}
+};
 
 /** A card's link may be opened days later. */
-function linkedAlertNotice() {
+window.linkedAlertNotice = () => {
 	const number = Number(parameter('alert'));
 	const isComplete = !now.no_rules && now.alerts.length < ALERTS_LISTED_MAX;
 	if (!number || action || !isComplete || now.alerts.some(alert => alert.number === number)) return null;
 	return h('p', { key: 'linked', class: 'panel action' }, W.act.gone(number));
-}
+};
