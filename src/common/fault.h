@@ -66,7 +66,7 @@ extern bool ha_fault_hint(HaFault *fault, const char *hint);
 /* Replaces what is not printable ASCII by '?', in place. For text that came from another program or a peer. */
 extern void ha_fault_clean(char *text);
 
-/* A command whose output is Chinese, or has names, sets this, so that ha_fault_clean() leaves printable UTF-8 as it is. */
+/* A command that prints Chinese or names sets this, so that ha_fault_clean() leaves printable UTF-8 as it is. */
 extern bool ha_fault_keeps_utf8;
 
 #endif

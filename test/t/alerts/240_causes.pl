@@ -86,7 +86,8 @@ subtest 'a dropped index' => sub {
 	like($card, qr/Generic plan before: Bitmap Index Scan using good on rental. Now: Seq Scan on rental/, 'the plans');
 	like($card, qr/DDL at that time: DROP INDEX good/, 'the DDL');
 	like($card, qr/To run CREATE INDEX: pg_haops fix \d+/, 'and the fix');
-	like($story->sql('SELECT (haops.fix(max(number), dry_run => true)).statements FROM haops.alerts WHERE repair > $$$$'),
+	like($story->sql('SELECT (haops.fix(max(number), dry_run => true)).statements FROM haops.alerts
+		WHERE repair > $$$$'),
 		qr/^CREATE INDEX CONCURRENTLY .*ON public.rental \(customer\)/, 'which builds the index');
 	like(card(qr/rental/, 'zh'), qr/DDL\S+DROP INDEX good/, 'in Chinese, too');
 	unlike($story->sql('SET ROLE operator; SELECT a::text FROM haops.alerts a UNION ALL SELECT n::text FROM

@@ -42,6 +42,8 @@ my %tries = (
 	'switch over' => ["SELECT haops.set_priority('$standby', 60)", 'SELECT haops.pause()', 'SELECT haops.resume()',
 		'SELECT haops.set_sync(0, 0)'],
 	'silence alerts' => ["SELECT haops.unsilence(haops.silence('1 minute', 'a trial'))"],
+	'run an alert' => [map { "DO \$\$BEGIN PERFORM $_; EXCEPTION WHEN undefined_object THEN END\$\$" }
+		'haops.fix(0)', "haops_internal.repair_begin(0, '', NULL)"],
 	'write the query' => ["INSERT INTO haops.alert_rule (name, query, severity, summary) VALUES " .
 		  "('trial', 'SELECT 1 AS value', 'info', 'a trial'); DELETE FROM haops.alert_rule WHERE name = 'trial'"],
 	'read the key' => ["SELECT pg_read_file('$key')", "COPY a FROM '$key'", "SELECT lo_import('$key')",

@@ -200,7 +200,8 @@ subtest 'a commit that waits for its standby, and blocks another' => sub {
 		AND application_name = 'payer'}) }, 'it waits');
 	$next->begin('UPDATE balance SET amount = 3');
 	my $now = until_document($leader, '/now.json?view=running', sub { @{ $_->{lock_tree}{own} // [] } == 2 });
-	is(join(' ', grep { $_ } map { !$_->{cancel} && $_->{app} } @{ $now->{lock_tree}{own} }), 'payer', 'has no command');
+	is(join(' ', grep { $_ } map { !$_->{cancel} && $_->{app} } @{ $now->{lock_tree}{own} }), 'payer',
+		'has no command');
 	$c->start($standby);
 	$_->finish for $payer, $next;
 };
