@@ -377,6 +377,7 @@ ha_worker_maintenance_main(Datum arg)
 	BackgroundWorkerUnblockSignals();
 	ha_shmem_attach(&ha_shmem->maintenance_proc);
 	ha_horizon_begin();
+	ha_rewindable_begin();
 
 	/* A SIGHUP that came while this process was being started is lost: the handler was not ours yet. */
 	ConfigReloadPending = true;
@@ -424,5 +425,7 @@ ha_worker_maintenance_main(Datum arg)
 		ha_slot_record_look();
 	ha_archive_progress_update();
 	ha_own_lines_look(true); /* A library that is gone would end the next start before pg_haops runs. */
-	proc_exit(1);			 /* 0 would mean: never start again */
+	if (status != NULL)
+		ha_rewindable_keep_through_stop(status);
+	proc_exit(1); /* 0 would mean: never start again */
 }

@@ -18,6 +18,9 @@
 
 #define FAILOVER_US (2000 * HA_US_PER_MS) /* one that goes well leaves the slots as they are */
 
+/* It lacks the prefix of the members' slots, any of whose names a member can have. */
+#define STOP_SLOT "haops_stopping"
+
 /* Where a slot stood before it was set back. */
 typedef struct Stood
 {
@@ -122,4 +125,43 @@ ha_rewindable_keep(const HaStatus *status, bool ending)
 		pfree(stood);
 		stood = NULL;
 	}
+}
+
+static bool
+has_free_slot(void)
+{
+	for (int i = 0; i < max_replication_slots; i++)
+	{
+		if (!ReplicationSlotCtl->replication_slots[i].in_use)
+			return true;
+	}
+	return false;
+}
+
+void
+ha_rewindable_begin(void)
+{
+	const ReplicationSlot *slot = SearchNamedReplicationSlot(STOP_SLOT, true);
+
+	if (slot != NULL && slot->data.persistency == RS_TEMPORARY && ha_slot_user(slot) == 0)
+		ReplicationSlotDrop(STOP_SLOT, true);
+}
+
+void
+ha_rewindable_keep_through_stop(const HaStatus *status)
+{
+	ReplicationSlot *slot;
+
+	if (RecoveryInProgress() || !status->has_config || status->config.paused || !can_be_kept(redo))
+		return;
+	if (!has_free_slot() || SearchNamedReplicationSlot(STOP_SLOT, true) != NULL)
+		return;
+	ha_slot_create(STOP_SLOT, RS_TEMPORARY);
+	slot = MyReplicationSlot;
+	ReplicationSlotRelease();
+	SpinLockAcquire(&slot->mutex);
+	slot->data.restart_lsn = redo;
+	ha_slot_disown(slot);
+	SpinLockRelease(&slot->mutex);
+	ReplicationSlotsComputeRequiredLSN();
 }

@@ -227,6 +227,13 @@ ha_proc_lock_before(PGPROC *proc, int partition, PROCLOCK *last)
 #define ha_slot_user(slot) ((int) (slot)->active_pid)
 #endif
 
+/* A temporary slot then outlives the process that has made it. The slot's mutex is held. */
+#if PG_VERSION_NUM >= 190000
+#define ha_slot_disown(slot) ((slot)->active_proc = INVALID_PROC_NUMBER)
+#else
+#define ha_slot_disown(slot) ((slot)->active_pid = 0)
+#endif
+
 /* This process has changed so many rows of the table, and not reported that yet. */
 #if PG_VERSION_NUM >= 160000
 #define ha_pending_changed_rows(relation) ((relation)->pgstat_info->counts.changed_tuples)

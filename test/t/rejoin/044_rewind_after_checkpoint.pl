@@ -1,5 +1,5 @@
 # E47: a checkpoint behind the fork does not remove the WAL that the rewind reads: not the one with which a deposed
-# leader stops, nor one that it makes while it is cut off.
+# leader stops, nor one that it makes while it is cut off, nor a slow one after a clean stop.
 use strict;
 use warnings;
 use Test::More;
@@ -43,6 +43,34 @@ for my $cut_off (0, 1)
 	$old = $new;
 }
 is($cluster->sql($old, 'SELECT count(*) FROM t'), 10, 'what was committed is there');
+
+subtest 'a clean stop with a slow checkpoint' => sub {
+	my ($new) = $cluster->others($old);
+	my $slots = "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'haops_stopping'";
+	my $checkpointer = $cluster->sql($old, "SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'");
+	my $worker = $cluster->maintenance_worker($old);
+
+	$cluster->until_ready($old);
+	kill 'TERM', $worker;
+	$cluster->until_true(sub { !$cluster->lives($worker) }, 'the worker has ended');
+	ok($cluster->until_true(sub { $cluster->sql($old, $slots) == 0 }, 'it is back'), 'a worker alone leaves no slot');
+	$cluster->sql($old, 'CHECKPOINT');
+	$cluster->sql($old, 'INSERT INTO t VALUES (1); SELECT pg_switch_wal()') for 1 .. 4;
+	$cluster->sql($old, 'INSERT INTO t VALUES (1)');
+	$cluster->until_replayed($old, $new);
+	$cluster->until_ready($old);
+	my $from = length $cluster->log_of($old);
+	kill 'STOP', $checkpointer;
+	$cluster->run_ok(qw(pg_ctl stop --no-wait -D), $cluster->data($old));
+	$cluster->until_writable(undef, $new);
+	kill 'CONT', $checkpointer;
+	$cluster->until_true(sub { !-e $cluster->data($old) . '/postmaster.pid' }, 'it has stopped');
+	$cluster->start($old);
+	$cluster->until_true(sub { substr($cluster->log_of($old), $from) =~ /ready to start|needs a clone/ }, 'tried');
+	unlike(substr($cluster->log_of($old), $from), qr/needs a clone/, 'is rewound') or return;
+	$cluster->until_streaming($old, $new);
+	is($cluster->sql($old, $slots), 0, 'and has no slot left');
+};
 undef $cluster;
 
 # The leader and a standby are a minority for a while, and nobody else is elected.
