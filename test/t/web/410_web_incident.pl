@@ -123,7 +123,14 @@ $shop->do($_) for q{CREATE SCHEMA a; CREATE SCHEMA b; CREATE TABLE a.contacts (s
 	CREATE TABLE old PARTITION OF "订单" FOR VALUES FROM (0) TO (100000); CREATE TABLE new PARTITION OF "订单" DEFAULT;
 	INSERT INTO "订单" SELECT g, md5(g::text) FROM generate_series(1, 110000) g;
 	INSERT INTO small SELECT * FROM old WHERE id <= 25000}, 'DELETE FROM old WHERE id % 20 > 0',
-  'DELETE FROM small WHERE id % 20 > 0', 'SELECT pg_stat_force_next_flush()', 'VACUUM ANALYZE';
+  'DELETE FROM small WHERE id % 20 > 0', 'SELECT pg_stat_force_next_flush()';
+
+# Any snapshot, also one of the monitoring or of the standby, can keep the deleted rows from one vacuum.
+$c->until_true(sub {
+	$shop->do('VACUUM ANALYZE old, small');
+	return $shop->do(q{SELECT sum(n_dead_tup) FROM pg_stat_user_tables WHERE relname IN ('old', 'small')}) == 0;
+}, 'the deleted rows are gone');
+$shop->do('VACUUM ANALYZE');
 my $orders = '%E8%AE%A2%E5%8D%95';
 
 subtest 'bloat' => sub {
