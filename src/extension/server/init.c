@@ -37,7 +37,7 @@
 #include "migration/server/shmem.h"
 #include "notify/server/shmem.h"
 #include "rejoin/server/shmem.h"
-#include "repair/server/owners_code.h"
+#include "repair/server/repack.h"
 #include "repair/server/shmem.h"
 #include "replication/server/cascade.h"
 #include "replication/server/shmem.h"
@@ -139,7 +139,7 @@ define_settings(void)
 	ha_orders_define();
 	ha_cascade_define();
 	ha_lock_guard_define();
-	ha_owners_code_define();
+	ha_repack_define();
 	ha_web_define();
 	ha_relay_define();
 	ha_agent_process_define();

@@ -51,14 +51,20 @@ locks_for_dump(Node *statement)
 }
 
 static void
+ask_for_watch(void)
+{
+	pg_memory_barrier();
+	if (!pg_atomic_read_u32(&ha_migration_shmem->is_watched))
+		ha_shmem_wake(&ha_shmem->sender_proc);
+}
+
+static void
 mark(HaGuardedSession *session)
 {
 	is_marked = true;
 	pg_atomic_write_u32(&session->victim_pid, 0);
 	pg_atomic_write_u32(&session->pid, MyProcPid);
-	pg_memory_barrier();
-	if (!pg_atomic_read_u32(&ha_migration_shmem->is_watched))
-		ha_shmem_wake(&ha_shmem->sender_proc);
+	ask_for_watch();
 }
 
 static void
@@ -155,6 +161,29 @@ void
 ha_lock_guard_install(void)
 {
 	HA_HOOK_INSTALL(ProcessUtility_hook, process_utility, prev_process_utility);
+}
+
+void
+ha_lock_guard_join_repair(int worker_pid)
+{
+	HaGuardedSession *session = &ha_migration_shmem->session[ha_my_proc_number()];
+
+	pg_atomic_write_u32(&session->preferred_pid, 0);
+	pg_atomic_write_u32(&session->worker_pid, worker_pid);
+	pg_write_barrier();
+	pg_atomic_write_u32(&session->repairing_pid, MyProcPid);
+	ask_for_watch();
+}
+
+const char *
+ha_lock_guard_preferred(void)
+{
+	HaGuardedSession *session = &ha_migration_shmem->session[ha_my_proc_number()];
+	int pid = (int) pg_atomic_read_u32(&session->preferred_pid);
+
+	if (pid == 0)
+		return NULL;
+	return describe(pid);
 }
 
 HA_SQL_FUNCTION(ha_api_is_guarded);

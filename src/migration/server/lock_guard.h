@@ -12,4 +12,10 @@
 extern void ha_lock_guard_define(void);
 extern void ha_lock_guard_install(void);
 
+/* The repair's worker is canceled if the application waits for a statement that waits for a lock of this process. */
+extern void ha_lock_guard_join_repair(int worker_pid);
+
+/* In a repair's worker and within a transaction, this names the session for which it was canceled, or is NULL. */
+extern const char *ha_lock_guard_preferred(void);
+
 #endif

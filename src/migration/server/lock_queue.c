@@ -99,23 +99,56 @@ loses_patience(PGPROC *waiter, TimestampTz *since)
 	return is_past_patience(*since);
 }
 
+static HaGuardedSession *
+session_of(const PGPROC *proc)
+{
+	return &ha_migration_shmem->session[proc - ProcGlobal->allProcs];
+}
+
+static bool
+has_pid_of(pg_atomic_uint32 *mark, const PGPROC *proc)
+{
+	uint32 pid = pg_atomic_read_u32(mark);
+
+	return pid != 0 && pid == (uint32) proc->pid;
+}
+
 static bool
 is_guarded(const PGPROC *proc)
 {
-	uint32 pid = pg_atomic_read_u32(&ha_migration_shmem->session[proc - ProcGlobal->allProcs].pid);
+	return has_pid_of(&session_of(proc)->pid, proc);
+}
 
-	return pid != 0 && pid == (uint32) proc->pid;
+static bool
+is_repairing(const PGPROC *proc)
+{
+	return has_pid_of(&session_of(proc)->repairing_pid, proc);
+}
+
+/* What is known of a wait is forgotten when the session's next one begins. */
+static Yield *
+yield_of(PGPROC *waiter)
+{
+	Yield *yield = &yields[waiter - ProcGlobal->allProcs];
+
+	if (yield->wait_start != wait_start_of(waiter))
+		*yield = (Yield){.wait_start = wait_start_of(waiter)};
+	return yield;
 }
 
 /* Other DDL, vacuums and dumps keep their order. Whoever waits for a transaction wants one of its rows. */
 static bool
 reads_or_writes(const Queue *queue, const PGPROC *waiter)
 {
-	HaGuardedSession *session = &ha_migration_shmem->session[waiter - ProcGlobal->allProcs];
-
-	if (pg_atomic_read_u32(&session->dumping_pid) == (uint32) waiter->pid)
+	if (has_pid_of(&session_of(waiter)->dumping_pid, waiter))
 		return false;
 	return waiter->waitLockMode <= RowExclusiveLock || queue->lock->tag.locktag_type == LOCKTAG_TRANSACTION;
+}
+
+static bool
+waits_for_table(const Queue *queue, const PGPROC *ddl)
+{
+	return queue->lock->tag.locktag_type == LOCKTAG_RELATION && !reads_or_writes(queue, ddl);
 }
 
 /* New holders are added at the end of the list. With `only`, no other process counts. */
@@ -175,8 +208,6 @@ yield_or_try(const Queue *queue, PGPROC *ddl, Yield *yield)
 	bool has_gone = holder.proc != yield->holder.proc || holder.transaction != yield->holder.transaction;
 	HaUs now_us = ha_clock_boot_us();
 
-	if (yield->wait_start != wait_start_of(ddl))
-		*yield = (Yield){.wait_start = wait_start_of(ddl)};
 	if (yield->since_us != 0 && has_gone && now_us - yield->since_us > YIELD_US)
 	{
 		yield->since_us = 0;
@@ -250,28 +281,70 @@ cancel(PGPROC *ddl, HaGuardedSession *session, int victim)
 	LWLockRelease(queue.partition);
 }
 
-/* ---- All guarded sessions ---- */
+/* ---- Repairs ---- */
+
+/* Unguarded DDL is not ours to change, so the repair is what gives way, as an autovacuum does. */
+static bool
+must_give_way(const PGPROC *repairer, PGPROC *ddl)
+{
+	bool is_in_the_way;
+	bool has_queue;
+	Queue queue;
+
+	if (ddl->waitLock == NULL || is_guarded(ddl) || is_repairing(ddl) || !open_queue(ddl, &queue))
+		return false;
+	is_in_the_way = waits_for_table(&queue, ddl) && is_past_patience(wait_start_of(ddl)) &&
+		oldest_holder(&queue, ddl, repairer).proc != NULL;
+	has_queue = is_in_the_way && holds_up_application(&queue, yield_of(ddl));
+	LWLockRelease(queue.partition);
+	return has_queue || (is_in_the_way && victim_of(ddl, yield_of(ddl)) != 0);
+}
+
+/* A worker is canceled only once, so that it can clean up. */
+static void
+cancel_repair(uint32 worker_pid, const PGPROC *ddl)
+{
+	for (PGPROC *proc = ProcGlobal->allProcs; proc < ProcGlobal->allProcs + ha_shmem_process_count(); proc++)
+	{
+		uint32 none = 0;
+
+		if ((uint32) proc->pid == worker_pid && is_repairing(proc) &&
+			pg_atomic_compare_exchange_u32(&session_of(proc)->preferred_pid, &none, ddl->pid))
+			(void) kill((pid_t) worker_pid, SIGINT);
+	}
+}
+
+static void
+serve_repairer(const PGPROC *repairer)
+{
+	for (PGPROC *ddl = ProcGlobal->allProcs; ddl < ProcGlobal->allProcs + ha_shmem_process_count(); ddl++)
+	{
+		if (must_give_way(repairer, ddl))
+			cancel_repair(pg_atomic_read_u32(&session_of(repairer)->worker_pid), ddl);
+	}
+}
+
+/* ---- All marked sessions ---- */
 
 /* This function returns whether it is to be called again at once. */
 static bool
-serve_session(uint32 number)
+serve_guarded(PGPROC *ddl)
 {
-	HaGuardedSession *session = &ha_migration_shmem->session[number];
-	PGPROC *ddl = &ProcGlobal->allProcs[number];
+	HaGuardedSession *session = session_of(ddl);
 	bool is_yielding = false;
-	bool waits_for_table;
+	bool wants_table;
 	Queue queue;
 	int victim;
 
 	if (!open_queue(ddl, &queue))
 		return ddl->waitLock != NULL;
-	waits_for_table = queue.lock->tag.locktag_type == LOCKTAG_RELATION && !reads_or_writes(&queue, ddl);
-	if (waits_for_table)
-		is_yielding = yield_or_try(&queue, ddl, &yields[number]);
+	wants_table = waits_for_table(&queue, ddl);
+	if (wants_table)
+		is_yielding = yield_or_try(&queue, ddl, yield_of(ddl));
 	LWLockRelease(queue.partition);
-	if (!waits_for_table || !is_past_patience(wait_start_of(ddl)) || pg_atomic_read_u32(&session->victim_pid) != 0)
+	if (!wants_table || !is_past_patience(wait_start_of(ddl)) || pg_atomic_read_u32(&session->victim_pid) != 0)
 		return is_yielding;
-	victim = victim_of(ddl, &yields[number]);
+	victim = victim_of(ddl, yield_of(ddl));
 	if (victim != 0)
 		cancel(ddl, session, victim);
 	return is_yielding;
@@ -287,14 +360,17 @@ ha_lock_queue_serve(void)
 	/* The flag is cleared before the last look, so a session that this look misses will set the latch. */
 	if (now_us > watch_until_us)
 		(void) pg_atomic_exchange_u32(&ha_migration_shmem->is_watched, false);
-	for (uint32 i = 0; i < ha_shmem_process_count(); i++)
+	for (PGPROC *proc = ProcGlobal->allProcs; proc < ProcGlobal->allProcs + ha_shmem_process_count(); proc++)
 	{
-		if (!is_guarded(&ProcGlobal->allProcs[i]))
+		if (!is_guarded(proc) && !is_repairing(proc))
 			continue;
 		if (yields == NULL)
 			yields = MemoryContextAllocZero(TopMemoryContext, sizeof(Yield) * ha_shmem_process_count());
 		watch_until_us = now_us + LINGER_US;
-		is_urgent |= serve_session(i);
+		if (is_guarded(proc))
+			is_urgent |= serve_guarded(proc);
+		if (is_repairing(proc))
+			serve_repairer(proc);
 	}
 	if (now_us > watch_until_us)
 		return INT_MAX;

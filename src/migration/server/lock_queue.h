@@ -6,6 +6,7 @@
  * as soon as no holder conflicts with them. It tries again when the oldest holder has gone.
  *
  * Yielding cannot help those who wait for a lock that the DDL's transaction already holds. It is then canceled.
+ * So is a repair for whose lock unguarded DDL waits, once the application has waited for that DDL.
  *
  * Only running processes become holders, so no deadlock arises unseen. If nobody calls this, all waits are as usual.
  */

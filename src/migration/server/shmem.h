@@ -17,6 +17,13 @@ typedef struct HaGuardedSession
 	/* The sender worker writes these two before it cancels the statement. */
 	pg_atomic_uint32 victim_pid;
 	pg_atomic_uint32 blocker_pid; /* 0 stands for a prepared transaction. */
+
+	/* A process that works for a repair writes its own pid, and that of the repair's worker. */
+	pg_atomic_uint32 repairing_pid;
+	pg_atomic_uint32 worker_pid;
+
+	/* The sender worker writes the pid of a waiting session here before it cancels a repair's worker. */
+	pg_atomic_uint32 preferred_pid;
 } HaGuardedSession;
 
 typedef struct HaMigrationShmem

@@ -4,7 +4,9 @@
 -- that is added after this check.
 SELECT CASE WHEN o.obstacle IS NULL THEN format(CASE WHEN v.is_built_in THEN 'REPACK (CONCURRENTLY) %s'
     ELSE 'pg_repack --table %s' END, b.relation::regclass) END,
-  b.relation, haops_internal.msg('repair.table', $1[3]::oid::regclass::text), o.obstacle
+  b.relation,
+  haops_internal.msg('repair.table', $1[3]::oid::regclass::text, haops_internal.readable(current_database())),
+  o.obstacle
 FROM haops_internal.table_bloat b JOIN pg_class c ON c.oid = b.relation,
   (SELECT current_setting('server_version_num')::integer >= 190000) AS v (is_built_in),
   LATERAL (SELECT CASE

@@ -29,7 +29,8 @@ lacking AS (
           AND NOT x.relispartition)))
 SELECT CASE WHEN room.lack IS NULL THEN format('CREATE INDEX %sON %s (%s)',
     CASE WHEN l.relkind <> 'p' THEN 'CONCURRENTLY ' END, l.oid::regclass, w.list) END,
-  l.oid, haops_internal.msg('repair.table', root.oid::regclass::text), room.lack
+  l.oid, haops_internal.msg('repair.table', root.oid::regclass::text, haops_internal.readable(current_database())),
+  room.lack
 FROM lacking l, wanted w, root,
   (SELECT haops_internal.lack_of_space(coalesce(sum(bytes) FILTER (WHERE relkind <> 'p'), 0)) FROM lacking)
     AS room (lack)

@@ -9,7 +9,6 @@
 #include "catalog/pg_proc.h"
 #include "fmgr.h"
 #include "runtime/server/hook.h"
-#include "utils/guc.h"
 #include "utils/regproc.h"
 #include "utils/syscache.h"
 
@@ -55,21 +54,4 @@ ha_owners_code_refuse(void)
 {
 	HA_HOOK_INSTALL(needs_fmgr_hook, needs_hook, prev_needs_fmgr);
 	HA_HOOK_INSTALL(fmgr_hook, on_call, prev_fmgr);
-}
-
-static void
-assign(bool is_on, void *extra)
-{
-	if (is_on && IsUnderPostmaster)
-		ha_owners_code_refuse();
-}
-
-void
-ha_owners_code_define(void)
-{
-	static bool is_on;
-
-	DefineCustomBoolVariable(HA_OWNERS_CODE_SETTING, "Internal: marks the sessions of pg_repack during a repair.", NULL,
-							 &is_on, false, PGC_BACKEND, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE,
-							 NULL, assign, NULL);
 }

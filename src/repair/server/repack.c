@@ -5,6 +5,7 @@
 
 #include "repair/server/repack.h"
 
+#include <limits.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -17,6 +18,7 @@
 #include "repair/server/owners_code.h"
 #include "storage/ipc.h"
 #include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/varlena.h"
 
@@ -29,7 +31,28 @@
 /* Some versions paste the names of the database and the role into a connection string. */
 #define UNSAFE_CHARACTERS " \t\n\r\f\v='\\:"
 
+#define WORKER_SETTING "pg_haops.repair_worker"
+
 static HaChild child;
+
+static void
+join_repair(int worker_pid, void *extra)
+{
+	if (worker_pid == 0 || !IsUnderPostmaster || MyProc == NULL)
+		return;
+	ha_owners_code_refuse();
+	ha_lock_guard_join_repair(worker_pid);
+}
+
+void
+ha_repack_define(void)
+{
+	static int worker_pid;
+
+	DefineCustomIntVariable(WORKER_SETTING, "Internal: marks the sessions of pg_repack during a repair.", NULL,
+							&worker_pid, 0, 0, INT_MAX, PGC_SU_BACKEND,
+							GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, join_repair, NULL);
+}
 
 static void
 interrupt_child(int code, Datum argument)
@@ -71,7 +94,8 @@ start_child(Oid table)
 						   psprintf("PGPORT=%d", PostPortNumber),
 						   psprintf("PGDATABASE=%s", plain_name(get_database_name(MyDatabaseId))),
 						   psprintf("PGUSER=%s", plain_name(GetUserNameFromId(GetUserId(), false))),
-						   "PGOPTIONS=-c role=none -c " HA_LOCK_GUARD_SETTING "=on -c " HA_OWNERS_CODE_SETTING "=on",
+						   psprintf("PGOPTIONS=-c role=none -c " HA_LOCK_GUARD_SETTING "=on -c " WORKER_SETTING "=%d",
+									MyProcPid),
 						   NULL};
 	HaChildOptions options = {argv,
 							  environment,

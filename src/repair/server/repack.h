@@ -11,4 +11,7 @@
 /* This function is called outside a transaction. It raises an error if the program fails, or is canceled. */
 extern void ha_repack(Oid table);
 
+/* By this setting, the sessions of pg_repack act as a part of the repair. */
+extern void ha_repack_define(void);
+
 #endif

@@ -111,6 +111,8 @@ drop_unfinished_index(void)
 static void
 keep_error(void)
 {
+	const char *preferred;
+	const char *message;
 	ErrorData *error;
 
 	MemoryContextSwitchTo(TopMemoryContext);
@@ -121,7 +123,11 @@ keep_error(void)
 	if (repair.error[0] != '\0')
 		return;
 	StartTransactionCommand();
-	strlcpy(repair.error, ha_encoding_to_utf8(error->message, MyDatabaseId), sizeof(repair.error));
+	message = error->message;
+	preferred = ha_lock_guard_preferred();
+	if (preferred != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)
+		message = psprintf("it gave way to %s, which needs the table; run it again afterwards", preferred);
+	strlcpy(repair.error, ha_encoding_to_utf8(message, MyDatabaseId), sizeof(repair.error));
 	CommitTransactionCommand();
 }
 
@@ -202,6 +208,7 @@ ha_worker_repair_main(Datum arg)
 	repair.pid = MyProcPid;
 	on_shmem_exit(tell_outcome, 0);
 	ha_repairs_write(place, &repair);
+	ha_lock_guard_join_repair(MyProcPid);
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
 	ha_workers_visit(repair.database, "1s", 0);

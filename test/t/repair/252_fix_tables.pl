@@ -56,6 +56,23 @@ sub indexes_of
 		WHERE indrelid = '$_[0]'::regclass");
 }
 
+# The repair holds its lock, and waits for the transaction of $old.
+sub gives_way
+{
+	my ($number, $table) = @_;
+	my $migration = $c->session('n1', dbname => 'shop', application_name => 'deploy');
+
+	$migration->begin("SET deadlock_timeout = '1min'; ALTER TABLE $table ALTER id DROP DEFAULT");
+	$story->until_sql('SELECT count(*) > 0 FROM pg_locks WHERE NOT granted AND pid = ' . $migration->pid, 'DDL waits');
+	$app->begin("SET lock_timeout = '20s'; SELECT count(*) FROM $table");
+	is(eval { $app->finish; 'done' } // $@, 'done', 'the application does not queue behind DDL that waits for it');
+	is(eval { $migration->finish; 'done' } // $@, 'done', 'that DDL succeeds');
+	$old->do('ROLLBACK');
+	like($story->until_sql("SELECT max(error) FROM haops.repairs WHERE number = $number AND state = 'failed'", 'it ends'),
+		qr/gave way to session \d+ \(application deploy\)/, 'and the repair says why it has stopped');
+	return;
+}
+
 subtest 'invalid indexes' => sub {
 	$app->do(q{CREATE TABLE pay (id int); INSERT INTO pay VALUES (1), (1); CREATE TABLE callers (name text)});
 	$app->error(q{CREATE UNIQUE INDEX CONCURRENTLY "it's; 唯一" ON pay (id)});
@@ -81,11 +98,21 @@ subtest 'bloat' => sub {
 		CREATE INDEX ON trap (who(id)); ANALYZE carts, keyless, trap});
 	enable('table_bloat');
 	like(fix(number_of('keyless')), qr/^1: .*has no primary key/, 'a table without a key is refused');
-	like(fix(number_of('carts')), qr/^0: /, 'another one is rewritten');
+	my $number = number_of('carts');
+	if ($admin->do('SHOW server_version_num') < 190_000)
+	{
+		$old->do('BEGIN ISOLATION LEVEL REPEATABLE READ; INSERT INTO callers VALUES (NULL)');
+		$story->sql("SELECT FROM haops.fix($number)");
+		$story->until_sql(q{SELECT count(*) > 0 FROM pg_stat_activity WHERE query ~ '^SELECT pid FROM pg_locks'},
+			'pg_repack waits for older transactions');
+		gives_way($number, 'carts');
+		is($admin->do(q{SELECT count(*) FROM pg_trigger WHERE tgrelid = 'carts'::regclass}), 0, 'it leaves no trigger');
+	}
+	like(fix($number), qr/^0: /, 'another one is rewritten');
 	is($app->do(q{SELECT count(*), pg_relation_size('carts') < 1e6 FROM carts}), '6000|t', 'whole, and small');
 	return if $admin->do('SHOW server_version_num') >= 190_000;
 	like(fix(number_of('trap')), qr/^1: .*calls a user's function/, "pg_repack gets no index with an owner's code");
-	like($c->session('n1', dbname => 'shop', options => '-c pg_haops.refuse_owners_code=on')->error('SELECT who(1)'),
+	like($c->session('n1', dbname => 'shop', options => '-c pg_haops.repair_worker=1')->error('SELECT who(1)'),
 		qr/must not call function/, 'and its sessions would refuse one that came later');
 };
 
@@ -120,6 +147,16 @@ subtest 'an index on partitions' => sub {
 	$story->until_sql("SELECT state = 'done' FROM haops.repairs WHERE number = $number", 'it is done');
 	is(join(' ', map { indexes_of($_) } qw("订单" p1 p2 p3)), '1|1 1|1 1|1 1|1', 'each has one index');
 	like(fix($number), qr/^1: .*no longer holds/, 'and gets no second one');
+};
+
+subtest 'a migration without the guard' => sub {
+	my $number = alert_with('index', 'job', '1:0');
+
+	$old->do('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
+	$story->sql("SELECT FROM haops.fix($number)");
+	$story->until_sql("SELECT max(progress) ~ 'old snapshots' FROM haops.repairs WHERE number = $number", 'it waits');
+	gives_way($number, 'job');
+	is(indexes_of('job'), '0|0', 'it leaves no index');
 };
 
 subtest "an owner's event trigger" => sub {
