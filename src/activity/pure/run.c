@@ -211,6 +211,12 @@ has_use(const HaStep *scan, HaColumnUse use)
 }
 
 static bool
+discards_rows(const HaStep *scan)
+{
+	return scan->removed_rows >= MANY_ROWS && rows_read(scan) >= DISCARD_FACTOR * scan->rows;
+}
+
+static bool
 is_underestimated(const HaStep *step)
 {
 	return step->rows >= LOOPS_MIN && step->rows >= ESTIMATE_FACTOR * step->estimated_rows;
@@ -270,6 +276,15 @@ find_skipped_rows(const HaWatchedRun *, const HaStep *step, HaRunFinding *findin
 	return step->total_ns;
 }
 
+/* One update of all rows doubles their versions. That explains little if the scan discards the visible ones, too. */
+static int
+harmless_versions(const HaStep *scan)
+{
+	if (discards_rows(scan))
+		return SLOWDOWN_FACTOR;
+	return BLOCKS_FOR_ROW;
+}
+
 /* A scan does not count the rows that it cannot see. They show in its blocks, or in its time on the processor. */
 static bool
 reads_mostly_nothing(const HaWatchedRun *run, const HaStep *scan)
@@ -278,7 +293,7 @@ reads_mostly_nothing(const HaWatchedRun *run, const HaStep *scan)
 
 	if (scan->kind == HA_STEP_SEQ_SCAN)
 		return LEAST_ROWS_IN_BLOCK * (double) scan->blocks > read + scan->loops;
-	if ((double) scan->blocks > BLOCKS_FOR_ROW * read + BLOCKS_FOR_DESCENT * scan->loops)
+	if ((double) scan->blocks > harmless_versions(scan) * read + BLOCKS_FOR_DESCENT * scan->loops)
 		return true;
 	return 2 * run->cpu_ns >= run->plan.total_ns && (double) scan->own_ns > NS_FOR_ROW * (read + scan->loops);
 }
@@ -288,7 +303,8 @@ find_dead_rows(const HaWatchedRun *run, const HaStep *step, HaRunFinding *findin
 {
 	bool has_dead_rows = step->dead_rows >= MANY_ROWS &&
 		(double) step->dead_rows >= DEAD_SHARE * (double) step->live_rows;
-	bool is_most_of_table = step->kind == HA_STEP_SEQ_SCAN && (double) step->dead_rows * step->loops > rows_read(step);
+	double versions = (double) step->dead_rows * step->loops + rows_read(step);
+	bool is_most_of_table = step->kind == HA_STEP_SEQ_SCAN && versions > harmless_versions(step) * rows_read(step);
 
 	if (!is_scan(step))
 		return 0;
@@ -320,7 +336,7 @@ find_partitions(const HaWatchedRun *, const HaStep *step, HaRunFinding *finding)
 static int64_t
 find_filter(const HaWatchedRun *, const HaStep *step, HaRunFinding *finding)
 {
-	if (!is_scan(step) || step->removed_rows < MANY_ROWS || rows_read(step) < DISCARD_FACTOR * step->rows)
+	if (!is_scan(step) || !discards_rows(step))
 		return 0;
 	finding->kind = HA_FOUND_FILTER;
 	finding->rows = rows_read(step);

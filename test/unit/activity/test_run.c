@@ -117,6 +117,20 @@ dead_rows_count_only_if_the_scan_has_met_them(void **)
 }
 
 static void
+one_update_of_all_rows_does_not_explain_a_filter(void **)
+{
+	HaStep scan = {HA_STEP_INDEX_SCAN, .rows = 1, .removed_rows = 48000, .blocks = 96266, .total_ns = 138 * MS};
+
+	scan.live_rows = scan.dead_rows = 60000;
+	assert_finding(judge(&scan, 1), HA_FOUND_FILTER, 0);
+	scan.kind = HA_STEP_SEQ_SCAN;
+	scan.blocks = 1200;
+	assert_finding(judge(&scan, 1), HA_FOUND_FILTER, 0);
+	scan.dead_rows = 200000;
+	assert_finding(judge(&scan, 1), HA_FOUND_DEAD_ROWS, 0);
+}
+
+static void
 a_spill_belongs_to_the_step_that_writes_it(void **)
 {
 	assert_finding(judge(STEPS({HA_STEP_UNIQUE, .rows = 9e5, .spilled_blocks = 5000, .total_ns = 900 * MS},
@@ -161,6 +175,7 @@ main(void)
 		cmocka_unit_test(many_partitions_are_a_cause_if_each_has_little),
 		cmocka_unit_test(a_wrong_estimate_explains_the_inner_scan),
 		cmocka_unit_test(dead_rows_count_only_if_the_scan_has_met_them),
+		cmocka_unit_test(one_update_of_all_rows_does_not_explain_a_filter),
 		cmocka_unit_test(a_spill_belongs_to_the_step_that_writes_it),
 		cmocka_unit_test(parallel_steps_count_with_their_mean),
 		cmocka_unit_test(a_foreign_key_leads_to_its_own_statement),
