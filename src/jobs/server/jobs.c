@@ -1,6 +1,7 @@
 /*
  * jobs.c: see jobs.h.
  */
+#include "runtime/server/intervals.h"
 #include "runtime/server/compat.h"
 
 #include "jobs/server/jobs.h"
@@ -24,7 +25,6 @@
 #include "utils/memutils.h"
 #include "utils/syscache.h"
 
-#define REST_FACTOR 400
 #define CREDIT_US (HA_US_PER_MS * 1000 * 600)	 /* unused time can be spent later */
 #define REST_MAX_US (HA_US_PER_MS * 1000 * 2700) /* views distrust samples that are an hour old */
 
@@ -198,11 +198,12 @@ ha_job_charge(HaUs *rested_us, HaUs cpu_us)
 {
 	HaUs now_us = ha_clock_boot_us();
 	uint32 shares = ha_job_databases()->count;
+	HaUs rest_factor = ha_interval_us(HA_INTERVAL_JOB_REST) / (1000 * HA_US_PER_MS);
 	HaUs from_us = now_us - CREDIT_US / Max(shares / 4, 1);
 
 	if (*rested_us != 0)
 		from_us = Max(from_us, *rested_us);
-	*rested_us = Min(from_us + cpu_us * REST_FACTOR * Max(shares, 1), now_us + REST_MAX_US);
+	*rested_us = Min(from_us + cpu_us * rest_factor * Max(shares, 1), now_us + REST_MAX_US);
 }
 
 char *

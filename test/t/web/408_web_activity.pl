@@ -8,7 +8,7 @@ use JSON::PP;
 use MIME::Base64;
 use Test::More;
 
-HaOps::shorten(HISTORY_FLUSH => 1000, UPKEEP => 6000);
+HaOps::shorten(HISTORY_FLUSH => 1000, UPKEEP => 6000, JOB_REST => 10000);
 my $server = HaWeb->plain(
 	options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\npg_haops.statements_interval = 1s\n"
 	  . "pg_haops.min_index_size = 8kB\npg_haops.unused_index_after = 1s\npg_haops.indexes_interval = 1s");

@@ -8,7 +8,7 @@ use JSON::PP;
 use MIME::Base64;
 use Test::More;
 
-HaOps::shorten(HISTORY_FLUSH => 1000, UPKEEP => 6000, DATABASE_SCAN => 500);
+HaOps::shorten(HISTORY_FLUSH => 1000, UPKEEP => 6000, JOB_REST => 10000, DATABASE_SCAN => 500);
 my $options = "shared_preload_libraries = 'pg_haops, pg_stat_statements'\npg_haops.statements_interval = 1s\n"
   . "pg_haops.health_interval = 1s\npg_haops.min_index_size = 8kB\npg_haops.election_timeout = 1s\nautovacuum = off\n"
   . "max_prepared_transactions = 1\n";
