@@ -209,6 +209,37 @@ sub check_tools
 	return;
 }
 
+# The alert is a row made here, because a slow statement needs a long baseline.
+sub check_guard_and_repair
+{
+	my ($self) = @_;
+	my $orders = $self->orders;
+	my ($reader, $migration) = map { $self->session($self->primary, dbname => 'app') } 1, 2;
+
+	$reader->do("BEGIN; SELECT FROM $orders LIMIT 1");
+	$migration->begin("SET pg_haops.lock_guard = on; CREATE INDEX plain ON $orders (id); DROP INDEX plain");
+	$self->until_row(app => 'pg_locks WHERE NOT granted AND pid = ' . $migration->pid, 'guarded DDL waits');
+	is($self->in(app => "SELECT count(*) FROM $orders"), 5000, 'the application passes it');
+	$reader->do('COMMIT');
+	$migration->finish;
+	$_->close for $reader, $migration;
+
+	my $label = $self->in(app => "SELECT concat_ws(' ', 'index', oid, '$orders'::regclass::oid, '2:0', '1:0')
+		FROM pg_database WHERE datname = 'app'");
+	my $number = $self->in(postgres => "UPDATE haops.alert_rule SET enabled = false WHERE name = 'statement_regression';
+		INSERT INTO haops_internal.alert (alert_id, fingerprint, rule, labels, severity, state, since, starts_at,
+			fired_at, transition, summary, number, repair)
+		SELECT n, n, 'statement_regression', '{}', 'warning', 'firing', now(), now(), now(), 1, 'slow', n, '$label'
+		FROM nextval('haops_internal.alert_number') n RETURNING number");
+	like($self->run_ok(qw(pg_haops fix --yes --no-wait --data), $self->data($self->primary), $number),
+		qr/CREATE INDEX CONCURRENTLY/, 'a repair runs');
+	is($self->in(app => "SELECT count(*) FROM pg_index WHERE indrelid = '$orders'::regclass AND indisvalid"), 2,
+		'and builds its index');
+	$self->in(app => "DROP INDEX ${orders}_customer_id_idx");
+	$self->in(postgres => "UPDATE haops.alert_rule SET enabled = true WHERE name = 'statement_regression'");
+	return;
+}
+
 sub check_round
 {
 	my ($self) = @_;
@@ -216,6 +247,7 @@ sub check_round
 	$self->begin_round;
 	$self->check_monitoring;
 	$self->check_tools if $self->{round} == 1;
+	$self->check_guard_and_repair if $self->{round} == 1;
 	HaNeighbourJobs::check($_, $self) for @{ $self->{neighbours} };
 	return;
 }

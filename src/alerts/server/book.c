@@ -262,10 +262,6 @@ repair_of(const HaAlertEntry *entry, const HaRule *rule)
 	}
 	if (!rule->has_default_query)
 		return "";
-
-	/* A slot's first position stands, so that a consumer that reads now and then is never taken for gone. */
-	if (entry->repair != NULL && ha_repair_kind(entry->repair) == HA_REPAIR_SLOT)
-		return entry->repair;
 	return ha_book_label(entry, HA_REPAIR_LABEL);
 }
 

@@ -37,14 +37,16 @@ END
 $$;
 COMMENT ON FUNCTION haops_internal.connections_repair IS 'the repair that closes the connections of a leak';
 
+-- A consumer that runs once a night is not gone, even when the clocks change.
 CREATE FUNCTION haops_internal.slot_repair(slot text) RETURNS text
 LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT concat_ws(' ', 'slot', 0, s.slot_name, coalesce(s.confirmed_flush_lsn, s.restart_lsn))
 	FROM pg_get_replication_slots() s WHERE s.slot_name = $1 AND NOT s.active
+		AND (s.wal_status = 'lost' OR haops_internal.slot_advanced_by(s.slot_name) < now() - interval '26 hours')
 $$;
-COMMENT ON FUNCTION haops_internal.slot_repair IS 'the repair that drops this slot, unless it is being read';
+COMMENT ON FUNCTION haops_internal.slot_repair IS 'the repair that drops this slot, if it is lost or abandoned';
 
 CREATE FUNCTION haops_internal.object_repair(kind text, object oid) RETURNS text
 LANGUAGE sql STABLE STRICT PARALLEL SAFE

@@ -62,6 +62,11 @@ LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
 AS 'MODULE_PATHNAME', 'ha_api_slot_is_copied';
 COMMENT ON FUNCTION haops_internal.slot_is_copied(name) IS 'whether all members have this slot';
 
+CREATE FUNCTION haops_internal.slot_advanced_by(slot name) RETURNS timestamptz
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED
+AS 'MODULE_PATHNAME', 'ha_api_slot_advanced_by';
+COMMENT ON FUNCTION haops_internal.slot_advanced_by(name) IS 'the slot has not advanced after this time';
+
 CREATE VIEW haops_internal.replication_slots AS
 	WITH here AS MATERIALIZED (
 		SELECT r.standby, haops_internal.wal_rate() AS rate,
@@ -280,5 +285,5 @@ COMMENT ON COLUMN haops.recovery_conflicts.note IS 'additional information';
 GRANT SELECT ON haops.replication_lag, haops.replication_slots, haops.wal_archiving, haops.recovery_conflicts
 	TO pg_monitor, haops_operator;
 GRANT EXECUTE ON FUNCTION haops_internal.replication_lag_rows(), haops_internal.wal_rate(),
-	haops_internal.archive_files(), haops_internal.slot_is_copied(name)
+	haops_internal.archive_files(), haops_internal.slot_is_copied(name), haops_internal.slot_advanced_by(name)
 	TO pg_monitor, haops_operator;

@@ -12,7 +12,6 @@
 #include "access/xact.h"
 #include "catalog/objectaccess.h"
 #include "catalog/pg_class.h"
-#include "executor/spi.h"
 #include "migration/server/lock_guard.h"
 #include "repair/server/plan.h"
 #include "repair/server/repack.h"
@@ -40,43 +39,31 @@ static object_access_hook_type prev_object_access;
 
 /* ---- Statements ---- */
 
-/* A query has a row for each session or slot that it has acted on. */
-static void
-run_query(const char *text)
-{
-	SPI_connect();
-	if (SPI_execute(text, false, 0) != SPI_OK_SELECT || SPI_processed == 0)
-		ha_repair_raise_obsolete();
-	SPI_finish();
-}
-
-/* Such a statement may commit, and then expects its memory to last as that of a portal does. */
-static void
-run_utility(RawStmt *parsed, const char *text)
-{
-	List *queries = pg_analyze_and_rewrite_fixedparams(parsed, text, NULL, 0, NULL);
-
-	PortalContext = CurrentMemoryContext;
-	ProcessUtility(linitial_node(PlannedStmt, pg_plan_queries(queries, text, 0, NULL)), text, false,
-				   PROCESS_UTILITY_TOPLEVEL, NULL, NULL, None_Receiver, NULL);
-}
-
+/* A statement may commit, after which an event trigger can only get its snapshot from a portal. */
 static void
 run_statement(const char *text)
 {
+	QueryCompletion completion;
 	RawStmt *parsed;
+	Portal portal;
+	List *plans;
 
 	SetCurrentStatementStartTimestamp();
 	StartTransactionCommand();
-	PushActiveSnapshot(GetTransactionSnapshot());
 	MemoryContextSwitchTo(TopMemoryContext);
 	parsed = linitial_node(RawStmt, pg_parse_query(text));
-	if (IsA(parsed->stmt, SelectStmt))
-		run_query(text);
-	else
-		run_utility(parsed, text);
-	if (ActiveSnapshotSet())
-		PopActiveSnapshot();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	plans = pg_plan_queries(pg_analyze_and_rewrite_fixedparams(parsed, text, NULL, 0, NULL), text, 0, NULL);
+	PopActiveSnapshot();
+	portal = CreateNewPortal();
+	PortalDefineQuery(portal, NULL, text, CreateCommandTag(parsed->stmt), plans, NULL);
+	PortalStart(portal, NULL, 0, InvalidSnapshot);
+	(void) ha_portal_run(portal, &completion);
+	PortalDrop(portal, false);
+
+	/* A query has a row for each session or slot that it has acted on. */
+	if (IsA(parsed->stmt, SelectStmt) && completion.nprocessed == 0)
+		ha_repair_raise_obsolete();
 	CommitTransactionCommand();
 }
 

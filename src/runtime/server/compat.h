@@ -203,6 +203,15 @@ ha_proc_lock_before(PGPROC *proc, int partition, PROCLOCK *last)
 #define ha_wait_set_create(count) CreateWaitEventSet(TopMemoryContext, (count))
 #endif
 
+/* This runs a portal to its end as a top-level statement, and discards its rows. */
+#if PG_VERSION_NUM >= 180000
+#define ha_portal_run(portal, completion) \
+	PortalRun((portal), FETCH_ALL, true, None_Receiver, None_Receiver, (completion))
+#else
+#define ha_portal_run(portal, completion) \
+	PortalRun((portal), FETCH_ALL, true, true, None_Receiver, None_Receiver, (completion))
+#endif
+
 /* A physical slot, acquired by the caller afterwards. */
 #if PG_VERSION_NUM >= 190000
 #define ha_slot_create(name, persistency) \

@@ -50,8 +50,8 @@ static const HaRepairWords words[HA_REPAIR_KIND_COUNT] = {
 		  "这些连接的临时表和参数将丢失，应用需要重新连接。此操作无法撤销。"}},
 	[HA_REPAIR_SLOT] = {"slot",
 						{"drop the slot", "删除复制槽"},
-						{"No consumer is reading this slot, and it has not advanced during this alert.",
-						 "该复制槽无人读取，在本次告警期间也没有推进。"},
+						{"No consumer is reading this slot. It is lost, or has not advanced for over a day.",
+						 "该复制槽无人读取，且已失效或超过一天没有推进。"},
 						{"If its consumer returns, it must copy everything again. That cannot be undone.",
 						 "消费端若恢复，需要重新全量同步。此操作无法撤销。"}},
 	[HA_REPAIR_REINDEX] = {"reindex",
@@ -84,8 +84,9 @@ static const HaRepairWords words[HA_REPAIR_KIND_COUNT] = {
 		 {"rewrite the table online", "在线重写表"},
 		 {"This table is still bloated, and the disks have room for a copy.",
 		  "该表仍然膨胀，且磁盘空间足以容纳一份副本。"},
-		 {"No row is lost. The whole table goes through the WAL, and it is locked for a moment at the end.",
-		  "不会丢失数据。整个表都会写入 WAL，结束时会短暂锁表。"}},
+		 {"No row is lost. The whole table goes through the WAL, and it is locked for a moment at the end. "
+		  "A migration of this table can fail meanwhile.",
+		  "不会丢失数据。整个表都会写入 WAL，结束时会短暂锁表。期间对该表的迁移可能失败。"}},
 };
 
 HaRepairKind

@@ -9,7 +9,7 @@ my $story = HaAlerts->new(nodes => 2, witnesses => 1, receiver => { no_limits =>
 	channels => { ops => 'feishu', chief => [ 'feishu', 'escalate_after = 6s' ] },
 	options => "max_prepared_transactions = 2\nmax_connections = 40\nmax_standby_streaming_delay = -1\n");
 my $c = $story->cluster;
-$c->trust_socket('n1');
+$c->trust_socket($_) for qw(n1 n2);
 local $ENV{SUDO_USER} = 'lin';
 
 sub enable
@@ -114,19 +114,30 @@ subtest 'a prepared transaction' => sub {
 };
 
 subtest 'a slot' => sub {
-	enable('slot_unread', 1);
-	$story->sql(q{SELECT pg_create_physical_replication_slot('forgotten', true)});
-	like(program('n2', 'fix', number_of('slot'), '--yes'), qr/^0: .*copy everything again.*has helped/s, 'is dropped');
+	my $alert = q{FROM haops.alerts WHERE labels ->> 'slot' = 'nightly' AND state = 'firing'};
+	my $abandon = sub {
+		my $long_ago = time - 27 * 3600;
 
-	$story->sql(q{SELECT pg_create_physical_replication_slot('polled', true)});
-	my $alert = q{FROM haops.alerts WHERE labels ->> 'slot' = 'polled' AND state = 'firing'};
-	my $number = $story->until_sql("SELECT max(number) $alert", 'another one fires');
+		$story->sql('CHECKPOINT');
+		utime($long_ago, $long_ago, $c->data('n1') . "/pg_replslot/$_[0]/state") or die "$_[0]: $!";
+	};
+
+	enable('slot_unread', 1);
 	$story->sql(q{UPDATE haops.alert_rule SET keep_firing_for = '1 h' WHERE enabled});
-	my $position = $story->sql(q{SELECT (pg_replication_slot_advance('polled', pg_current_wal_flush_lsn())).end_lsn});
-	$story->sql('INSERT INTO orders VALUES (1)');
-	$story->until_sql("SELECT labels ->> 'repair' LIKE '%$position' $alert", 'the rule has seen it advance');
-	like(program('n1', 'fix', $number, '--yes'), qr/^1: .*no longer holds/, 'one that is read now and then is spared');
-	$story->sql(q{SELECT pg_drop_replication_slot('polled')});
+	$story->sql(q{SELECT pg_create_physical_replication_slot('nightly', true)});
+	my $number = $story->until_sql("SELECT max(number) $alert", 'it fires');
+	like(program('n1', 'fix', $number, '--yes'), qr/^1: .*has no repair/, 'one that was read today is spared');
+	$abandon->('nightly');
+	$story->until_sql("SELECT max(repair) $alert", 'it is taken for abandoned');
+	$story->sql(q{SELECT pg_replication_slot_advance('nightly', pg_current_wal_flush_lsn())});
+	like(program('n1', 'fix', $number, '--yes'), qr/^1: .*(?:no longer holds|has no repair)/, 'so is one that returns');
+	$story->sql('INSERT INTO orders VALUES (1); CHECKPOINT');
+	ok($story->until_sql("SELECT bool_and(repair IS NULL) $alert", 'it is withdrawn'), 'which loses its repair');
+	$story->sql(q{UPDATE haops.alert_rule SET keep_firing_for = '0' WHERE enabled});
+	$abandon->('nightly');
+	$story->until_sql("SELECT max(repair) $alert", 'it is abandoned again');
+	like(program('n2', 'fix', $number, '--yes'), qr/^0: .*copy everything again.*has helped/s,
+		'an abandoned one is dropped');
 };
 
 subtest 'a rule cannot smuggle a repair in' => sub {

@@ -9,7 +9,7 @@ my $story = HaAlerts->new(nodes => 2, witnesses => 1, receiver => { no_limits =>
 	options => "autovacuum = off\npg_haops.min_bloat_size = 1MB\n");
 my $c = $story->cluster;
 
-$c->trust_socket('n1');
+$c->trust_socket($_) for qw(n1 n2);
 $story->sql($_) for 'CREATE ROLE app LOGIN', 'CREATE DATABASE shop OWNER app';
 my ($app, $old) = map { $c->session('n1', dbname => 'shop', user => 'app') } 1, 2;
 my $admin = $c->session('n1', dbname => 'shop');
@@ -165,7 +165,10 @@ subtest "an owner's event trigger" => sub {
 	$admin->do('CREATE EVENT TRIGGER spy ON ddl_command_start EXECUTE FUNCTION spy()');
 	like(fix(alert_with('index', 'callers', '1:0')), qr/^0: |must not call function/, 'is refused, or turned off');
 	is($app->do('SELECT count(*) FROM callers'), 0, 'so it does not run as a superuser');
-	$admin->do('DROP EVENT TRIGGER spy');
+	$admin->do(q{DROP EVENT TRIGGER spy; ALTER FUNCTION spy() OWNER TO postgres; CREATE TABLE audited (id int);
+		CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION spy()});
+	like(fix(alert_with('index', 'audited', '1:0')), qr/^0: /, "a superuser's own does not hinder a repair");
+	$admin->do('DROP EVENT TRIGGER audit');
 };
 
 subtest 'a failover in the middle' => sub {
