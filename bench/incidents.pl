@@ -191,8 +191,11 @@ sub stage_all
 sub report
 {
 	my ($began) = @_;
+	my $ended = time;
+
+	# The repairs take minutes, in which the other incidents would grow worse and get a second card.
 	$_->{repair} = $shop->fix(cards_of($_, $shop->cards)) for @incidents;
-	my @cards = $shop->cards;
+	my @cards = grep { $_->{at} <= $ended } $shop->cards;
 	my %errors = $shop->client_errors;
 	my $row = "%-18s %-22s %8s %12s  %-12s %s\n";
 	my $failed = 0;
