@@ -58,6 +58,7 @@ chmod 0600, "$dir/passwords";
 chmod 0700, "$dir/opening";
 $cluster->set($_, "pg_haops.web_password_file = '$dir/passwords'\npg_haops.on_opening = '$dir/opening'")
   for $cluster->names;
+$cluster->trust_socket($_) for $cluster->names;
 $cluster->sql('n1', $_) for 'CREATE EXTENSION pg_haops', 'CREATE ROLE app LOGIN', 'CREATE DATABASE shop OWNER app';
 $cluster->run_ok(qw(pg_haops switchover --to n2 --data), $cluster->data('n1'));
 

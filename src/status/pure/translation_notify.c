@@ -185,6 +185,7 @@ const HaTranslation ha_translations_notify[] = {
 	{"frozen ids of the database%s", "数据库的冻结事务 ID%1"},
 	{"object %u of %s%s", "%2%3 中的对象 %1"},
 	{"an unknown catalog", "未知系统表"},
+	{"its commit waits for a standby", "其提交正在等待备库"},
 	{"a safe snapshot", "安全快照"},
 	{"queries that conflict with recovery", "与恢复冲突的查询"},
 	{NULL, NULL},

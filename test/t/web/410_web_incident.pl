@@ -9,7 +9,7 @@ use MIME::Base64;
 use Test::More;
 
 plan skip_all => 'no Playwright: test/setup monitoring' if !-d 'node_modules/playwright-core';
-HaOps::shorten(HISTORY_FLUSH => 1000, UPKEEP => 6000, DATABASE_SCAN => 500);
+HaOps::shorten(HISTORY_FLUSH => 1000, UPKEEP => 6000, JOB_REST => 10000, DATABASE_SCAN => 500);
 my $c = HaWeb->new(nodes => 2, witnesses => 1, options => "shared_preload_libraries = 'pg_haops, pg_stat_statements'\n"
 	  . "pg_haops.statements_interval = 1s\npg_haops.min_bloat_size = 2MB\nautovacuum = off\n"
 	  . "max_prepared_transactions = 2\nmax_connections = 60\n");
@@ -165,6 +165,20 @@ subtest 'statements' => sub {
 	$waiter->finish;
 };
 
+subtest 'the names of locks in another database' => sub {
+	my ($waiter, $runner) = map { session($_) } qw(web runner);
+
+	$shop->do('BEGIN; LOCK "订单"; SELECT pg_advisory_xact_lock(7)');
+	$waiter->begin('TABLE "订单"');
+	$runner->begin('SELECT pg_advisory_xact_lock(7)');
+	ok(until_document('n1', '/now.json', sub { grep { ($_->{on} // '') =~ /^public\..* in database shop/ } @{ $_->{locks} } }),
+		'a partitioned table has its name');
+	is($c->until_true(sub { $c->sql('n1', "SELECT max(target) FROM haops.lock_history(now() - interval '1 min')
+		WHERE target ~ 'lock 7'") }, 'it is stored'), 'advisory lock 7', 'the history names the database once');
+	$shop->do('COMMIT');
+	$_->finish for $waiter, $runner;
+};
+
 subtest 'short waits for one row' => sub {
 	my $from = $c->sql('n1', "SELECT date_trunc('second', now()) + interval '2 s'");
 	my $script = $c->dir . '/checkout.sql';
@@ -209,6 +223,7 @@ subtest 'a commit that waits for its standby, and blocks another' => sub {
 	my $now = until_document($leader, '/now.json?view=running', sub { @{ $_->{lock_tree}{own} // [] } == 2 });
 	is(join(' ', grep { $_ } map { !$_->{cancel} && $_->{app} } @{ $now->{lock_tree}{own} }), 'payer',
 		'has no command');
+	is($now->{lock_tree}{own}[0]{on}, 'its commit waits for a standby, SyncRep', 'and says what it waits for');
 	$c->start($standby);
 	$_->finish for $payer, $next;
 };

@@ -192,6 +192,17 @@ add_blocker(const Sample *sample, const HaLockWait *cause)
 	return blockers[blocker_count++];
 }
 
+/* The row has the database as a label of its own. */
+static const char *
+target_within_database(HaLockWait wait)
+{
+	bool has_database = wait.tag.locktag_type == LOCKTAG_ADVISORY || wait.tag.locktag_type == LOCKTAG_OBJECT;
+
+	if (has_database && wait.tag.locktag_field1 != MyDatabaseId)
+		wait.tag.locktag_field1 = InvalidOid;
+	return ha_encoding_to_utf8(ha_locks_target(&wait), MyDatabaseId);
+}
+
 /* The labels that a group adds to those of its blocker. */
 static WaiterGroup
 describe_group(const Blocker *blocker, const HaLockWait *cause, const PgBackendStatus *waiter)
@@ -211,7 +222,7 @@ describe_group(const Blocker *blocker, const HaLockWait *cause, const PgBackendS
 		label[HA_LOCK_TARGET] = psprintf("relation %u", group.relation);
 	}
 	else
-		label[HA_LOCK_TARGET] = ha_encoding_to_utf8(ha_locks_target(cause), MyDatabaseId);
+		label[HA_LOCK_TARGET] = target_within_database(*cause);
 	if (waiter == NULL)
 		return group;
 	label[HA_LOCK_WAITER_USER] = ha_recorder_user(waiter->st_userid, waiter->st_databaseid);

@@ -7,6 +7,7 @@
 
 #include "common/clock.h"
 #include "inspect/server/history/blockers.h"
+#include "inspect/server/history/relation_name.h"
 #include "inspect/server/history/running.h"
 #include "inspect/server/history/writer.h"
 #include "inspect/server/locks/parts.h"
@@ -143,8 +144,12 @@ static void
 describe_wait(const HaLockWait *wait, const char **cell)
 {
 	const char *mode = ha_locks_mode(&wait->tag, LOCKBIT_ON(wait->mode));
-	const char *target = ha_encoding_to_utf8(ha_locks_target(wait), MyDatabaseId);
+	const char *target;
 
+	/* The history asks another database only for the names of the tables that it stores. */
+	if (wait->kind == HA_WAIT_LOCK && wait->tag.locktag_type == LOCKTAG_RELATION)
+		(void) ha_relation_name(wait->tag.locktag_field1, wait->tag.locktag_field2);
+	target = ha_encoding_to_utf8(ha_locks_target(wait), MyDatabaseId);
 	if (mode == NULL)
 		mode = ha_locks_type(wait);
 	cell[COLUMN_LOCK] = cell[COLUMN_PUBLIC_LOCK] = psprintf("%s, %s", target, mode);
@@ -176,6 +181,8 @@ describe_session(const PgBackendStatus *session, const char *command, const char
 	cell[COLUMN_QUERY] = ha_running_query(session);
 	if (session->st_state != STATE_RUNNING && session->st_backendType == B_BACKEND)
 		cell[COLUMN_IDLE_SINCE] = psprintf(INT64_FORMAT, ha_unix_ms(session->st_state_start_timestamp));
+	if (ha_running_waits_for_standbys(session))
+		cell[COLUMN_LOCK] = cell[COLUMN_PUBLIC_LOCK] = "its commit waits for a standby, SyncRep";
 	if (OidIsValid(session->st_databaseid))
 		cell[COLUMN_COMMAND] = command;
 }

@@ -52,8 +52,8 @@ is_idle(const PgBackendStatus *status)
  */
 #define NOT_COMMITTING "wait_event IS DISTINCT FROM 'SyncRep'"
 
-static bool
-waits_for_standbys(const PgBackendStatus *session)
+bool
+ha_running_waits_for_standbys(const PgBackendStatus *session)
 {
 	const volatile PGPROC *proc = BackendPidGetProc(session->st_procpid);
 
@@ -67,7 +67,7 @@ ha_running_command(const PgBackendStatus *session, HaRunningEnd end)
 	const char *function = "terminate";
 	const char *condition;
 
-	if (waits_for_standbys(session))
+	if (ha_running_waits_for_standbys(session))
 		return NULL;
 	if (end == HA_END_STATEMENT)
 	{
@@ -86,7 +86,7 @@ ha_running_command(const PgBackendStatus *session, HaRunningEnd end)
 char *
 ha_running_command_for_lock(const PgBackendStatus *session, const LOCKTAG *advisory)
 {
-	if (waits_for_standbys(session))
+	if (ha_running_waits_for_standbys(session))
 		return NULL;
 	return psprintf("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid = %d AND backend_start = '%s' "
 					"AND pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND granted "

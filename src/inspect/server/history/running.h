@@ -18,6 +18,8 @@ typedef enum HaRunningEnd
 /* The sampler calls this function for the rows of HA_SAMPLE_RUNNING. The oldest few of each database come first. */
 extern void ha_running_sheet(HaSheet *sheet);
 
+extern bool ha_running_waits_for_standbys(const PgBackendStatus *session);
+
 /* These functions return cells for a session. The id is NULL if there is none. */
 extern char *ha_running_command(const PgBackendStatus *session, HaRunningEnd end);
 extern char *ha_running_command_for_lock(const PgBackendStatus *session, const LOCKTAG *advisory);
