@@ -14,7 +14,7 @@ use constant { STALL_S => 5, CLIENTS => 8, WAIT_MAX_S => 1 };
 
 die "usage: see bench/incidents\n" if @ARGV;
 STDOUT->autoflush;
-local $HaOps::DEADLINE = 300;
+local $HaOps::DEADLINE = 150;
 Programs::install();
 my $shop;
 
@@ -43,11 +43,12 @@ sub start
 	return $pid;
 }
 
+sub tables { return split /\n/, $shop->deploy(q{SELECT tablename FROM pg_tables WHERE schemaname = 'public'}) }
+
 # Half of the statements write the table of users, and the others read any table. Each is logged with its time.
 sub start_traffic
 {
-	my ($framework, $log) = @_;
-	my @tables = split /\n/, $shop->deploy(q{SELECT quote_ident(tablename) FROM pg_tables WHERE schemaname = 'public'});
+	my ($framework, $log, @tables) = @_;
 	my %weight = ((map { ("SELECT FROM $_ LIMIT 1" => 1) } @tables),
 		"UPDATE $framework->{users} SET id = id WHERE id = 1" => scalar @tables);
 	my @scripts;
@@ -87,8 +88,10 @@ sub migrate
 	my $applied = sub { $shop->deploy("SELECT count(*) FROM $framework->{history}") };
 
 	$shop->sql('n1', "ALTER ROLE deploy SET pg_haops.lock_guard = $guard");
+	my %is_kept = map { $_ => 1 } tables();
 	$shop->run_ok($framework->{back}->());
-	my ($before, $traffic, $dumps) = ($applied->(), start_traffic($framework, $log), start_dumps());
+	my $traffic = start_traffic($framework, $log, grep { $is_kept{$_} } tables());
+	my ($before, $dumps) = ($applied->(), start_dumps());
 	my ($status) = $shop->run($framework->{forward}->());
 	my $behind_dumps = $applied->() - $before;
 
@@ -101,7 +104,8 @@ sub migrate
 	$shop->stop_clients($traffic);
 	die "bench: a client has failed\n" . $shop->log_of('traffic') if $shop->log_of('traffic') =~ /aborted/;
 	my $longest_s = max(logged_us($log)) / 1e6;
-	printf "%-10s %-6s %10d %13d %15.2f\n", $framework->{name}, $guard, $applied->() - $before, $behind_dumps, $longest_s;
+	printf "%-10s %-6s %10d %13d %15.2f\n", $framework->{name}, $guard, $applied->() - $before, $behind_dumps,
+	  $longest_s;
 	return ($longest_s, $shop->run_ok(qw(pg_dump --schema-only), $shop->conninfo(name => 'pg_dump', user => 'deploy'))
 		  =~ s/^\\(?:un)?restrict .*//mgr);
 }

@@ -105,7 +105,7 @@ comes(qr/messages to channel pager are not being delivered/, 'a channel fails');
 comes(qr/messages to channel old are not being delivered/, 'and another one');
 unlink "$story->{channels}/old.conf" or die $!;
 comes(qr/closed: .*channel old.*channel's file no longer exists/s, 'which is not called mended when it is deleted');
-enable('slot_lost', "query = regexp_replace(query, 's.slot FROM.*',
+enable('slot_lost', "query = regexp_replace(query, 'haops_internal.slot_repair.*',
 	\$\$'cdc' AS slot FROM haops.cluster WHERE this_server AND member = 'n1'\$\$)");
 comes(qr/slot cdc is lost/, 'a slot that only this leader finds');
 program(qw(switchover --to n2));

@@ -68,7 +68,7 @@ sub gives_way
 	is(eval { $app->finish; 'done' } // $@, 'done', 'the application does not queue behind DDL that waits for it');
 	is(eval { $migration->finish; 'done' } // $@, 'done', 'that DDL succeeds');
 	$old->do('ROLLBACK');
-	like($story->until_sql("SELECT max(error) FROM haops.repairs WHERE number = $number AND state = 'failed'", 'it ends'),
+	like($story->until_sql("SELECT max(error) FROM haops.repairs WHERE number = $number AND state = 'failed'", 'end'),
 		qr/gave way to session \d+ \(application deploy\)/, 'and the repair says why it has stopped');
 	return;
 }

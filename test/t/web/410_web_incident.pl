@@ -171,8 +171,8 @@ subtest 'the names of locks in another database' => sub {
 	$shop->do('BEGIN; LOCK "订单"; SELECT pg_advisory_xact_lock(7)');
 	$waiter->begin('TABLE "订单"');
 	$runner->begin('SELECT pg_advisory_xact_lock(7)');
-	ok(until_document('n1', '/now.json', sub { grep { ($_->{on} // '') =~ /^public\..* in database shop/ } @{ $_->{locks} } }),
-		'a partitioned table has its name');
+	my $is_named = sub { grep { ($_->{on} // '') =~ /^public\..* in database shop/ } @{ $_->{locks} } };
+	ok(until_document('n1', '/now.json', $is_named), 'a partitioned table has its name');
 	is($c->until_true(sub { $c->sql('n1', "SELECT max(target) FROM haops.lock_history(now() - interval '1 min')
 		WHERE target ~ 'lock 7'") }, 'it is stored'), 'advisory lock 7', 'the history names the database once');
 	$shop->do('COMMIT');

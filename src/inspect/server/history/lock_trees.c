@@ -182,7 +182,7 @@ describe_session(const PgBackendStatus *session, const char *command, const char
 	if (session->st_state != STATE_RUNNING && session->st_backendType == B_BACKEND)
 		cell[COLUMN_IDLE_SINCE] = psprintf(INT64_FORMAT, ha_unix_ms(session->st_state_start_timestamp));
 	if (ha_running_waits_for_standbys(session))
-		cell[COLUMN_LOCK] = cell[COLUMN_PUBLIC_LOCK] = "its commit waits for a standby, SyncRep";
+		cell[COLUMN_LOCK] = cell[COLUMN_PUBLIC_LOCK] = psprintf("%s, SyncRep", "its commit waits for a standby");
 	if (OidIsValid(session->st_databaseid))
 		cell[COLUMN_COMMAND] = command;
 }
