@@ -243,8 +243,10 @@ $cluster->start($old);
 until_logged($old, qr/this member needs a clone: could not find previous WAL record/);
 ok(-e state_file($old, 'needs_clone'), 'S44: it says so in a file');
 ok(!-e state_file($old, 'rewinding'), 'S44: nothing was begun');
-$cluster->until_true(sub { defined $cluster->sql_or_error($old, 'SELECT 1') }, "$old serves");
-is($cluster->sql($old, 'SELECT pg_is_in_recovery()'), 't', 'S44: it runs as a standby');
+
+# The member ends its sessions when it learns that it gets no more WAL, which can hit this query.
+is($cluster->until_true(sub { $cluster->sql_or_error($old, 'SELECT pg_is_in_recovery()') }, "$old serves"), 't',
+	'S44: it runs as a standby');
 is($cluster->sql_or_error($old, 'INSERT INTO kept VALUES (1)'), undef, 'S44: that takes no writes');
 my $starts = () = slurp("$dir/$old.log") =~ /starting PostgreSQL/g;
 $cluster->until_true(sub { (pg_haops('status', '--data', $cluster->data($old)))[0] == 3 }, 'status tells');

@@ -173,7 +173,7 @@ subtest 'the names of locks in another database' => sub {
 	$runner->begin('SELECT pg_advisory_xact_lock(7)');
 	my $is_named = sub { grep { ($_->{on} // '') =~ /^public\..* in database shop/ } @{ $_->{locks} } };
 	ok(until_document('n1', '/now.json', $is_named), 'a partitioned table has its name');
-	is($c->until_true(sub { $c->sql('n1', "SELECT max(target) FROM haops.lock_history(now() - interval '1 min')
+	is($c->until_true(sub { $c->sql('n1', "SELECT max(target) FROM haops.lock_history(now() - interval '1 min', now())
 		WHERE target ~ 'lock 7'") }, 'it is stored'), 'advisory lock 7', 'the history names the database once');
 	$shop->do('COMMIT');
 	$_->finish for $waiter, $runner;
