@@ -15,6 +15,7 @@
 #define LEAST_ROWS_IN_BLOCK 3 /* A sequential scan that finds fewer in a block reads mostly nothing. */
 #define BLOCKS_FOR_ROW 2	  /* An index scan needs at most so many for a row, */
 #define BLOCKS_FOR_DESCENT 6  /* and so many each time that it searches. */
+#define BLOCKS_FOR_CHANGE 20  /* A change of a row and of its index entries needs at most so many. */
 #define NS_FOR_ROW 50000	  /* A scan that computes longer for a row has passed over invisible ones. */
 #define NS_FOR_PLAIN_ROW 5000 /* A step that takes longer for a row does more than to sum, sort or join it. */
 #define WAITING_FACTOR 4	  /* A run has waited if it has taken so many times its processor time. */
@@ -319,6 +320,21 @@ find_dead_rows(const HaWatchedRun *run, const HaStep *step, HaRunFinding *findin
 	return scan_ns(finding->plan, step);
 }
 
+/* A unique index checks a new entry against every version of its key that VACUUM has left. */
+static int64_t
+find_dead_versions(const HaWatchedRun *, const HaStep *step, HaRunFinding *finding)
+{
+	const HaStep *input = child_of(finding->plan, step, 0);
+
+	if (step->kind != HA_STEP_MODIFY || input == NULL || (double) step->blocks <= BLOCKS_FOR_CHANGE * input->rows ||
+		step->dead_rows < MANY_ROWS || step->dead_rows < DISCARD_FACTOR * step->live_rows)
+		return 0;
+	finding->kind = HA_FOUND_DEAD_ROWS;
+	finding->rows = input->rows;
+	finding->other_rows = (double) step->live_rows;
+	return step->own_ns;
+}
+
 static int64_t
 find_partitions(const HaWatchedRun *, const HaStep *step, HaRunFinding *finding)
 {
@@ -440,8 +456,9 @@ find_jit(const HaWatchedRun *, const HaStep *step, HaRunFinding *finding)
 }
 
 /* The first rule that accounts for enough time decides. So one that explains others' findings comes before them. */
-static const Rule rules[] = {find_jit,		 find_waiting, find_wrong_estimate, find_skipped_rows, find_partitions,
-							 find_dead_rows, find_filter,  find_join_or_order,	find_spill,		   find_many_rows};
+static const Rule rules[] = {find_jit,			 find_waiting,	 find_wrong_estimate, find_skipped_rows,
+							 find_partitions,	 find_dead_rows, find_dead_versions,  find_filter,
+							 find_join_or_order, find_spill,	 find_many_rows};
 
 /* ---- The decision ---- */
 

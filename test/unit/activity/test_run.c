@@ -117,6 +117,20 @@ dead_rows_count_only_if_the_scan_has_met_them(void **)
 }
 
 static void
+a_change_that_passes_over_dead_versions_blames_them(void **)
+{
+	HaStep steps[] = {{HA_STEP_MODIFY, .blocks = 1900, .total_ns = 10 * MS, .live_rows = 50, .dead_rows = 90000},
+					  {HA_STEP_SEQ_SCAN, .parent = 0, .rows = 50, .blocks = 10, .total_ns = MS}};
+
+	assert_finding(judge(steps, 2), HA_FOUND_DEAD_ROWS, 0);
+	steps[0].live_rows = 90000;
+	assert_finding(judge(steps, 2), HA_FOUND_STEP, 0);
+	steps[0].live_rows = 50;
+	steps[0].blocks = 300;
+	assert_finding(judge(steps, 2), HA_FOUND_STEP, 0);
+}
+
+static void
 one_update_of_all_rows_does_not_explain_a_filter(void **)
 {
 	HaStep scan = {HA_STEP_INDEX_SCAN, .rows = 1, .removed_rows = 48000, .blocks = 96266, .total_ns = 138 * MS};
@@ -175,6 +189,7 @@ main(void)
 		cmocka_unit_test(many_partitions_are_a_cause_if_each_has_little),
 		cmocka_unit_test(a_wrong_estimate_explains_the_inner_scan),
 		cmocka_unit_test(dead_rows_count_only_if_the_scan_has_met_them),
+		cmocka_unit_test(a_change_that_passes_over_dead_versions_blames_them),
 		cmocka_unit_test(one_update_of_all_rows_does_not_explain_a_filter),
 		cmocka_unit_test(a_spill_belongs_to_the_step_that_writes_it),
 		cmocka_unit_test(parallel_steps_count_with_their_mean),
