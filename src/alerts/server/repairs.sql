@@ -43,8 +43,9 @@ LANGUAGE sql STABLE STRICT PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
 	SELECT concat_ws(' ', 'slot', 0, s.slot_name, coalesce(s.confirmed_flush_lsn, s.restart_lsn))
-	FROM pg_get_replication_slots() s WHERE s.slot_name = $1 AND NOT s.active
-		AND (s.wal_status = 'lost' OR haops_internal.slot_advanced_by(s.slot_name) < now() - interval '26 hours')
+	FROM pg_get_replication_slots() s, (VALUES (interval '26 hours')) AS threshold (abandoned_after)
+	WHERE s.slot_name = $1 AND NOT s.active
+		AND (s.wal_status = 'lost' OR haops_internal.slot_advanced_by(s.slot_name) < now() - abandoned_after)
 $$;
 COMMENT ON FUNCTION haops_internal.slot_repair IS 'the repair that drops this slot, if it is lost or abandoned';
 

@@ -5,6 +5,7 @@
 
 #include "migration/server/lock_guard.h"
 
+#include "migration/server/rewrite.h"
 #include "migration/server/shmem.h"
 #include "runtime/server/hook.h"
 #include "runtime/server/sql_function.h"
@@ -120,9 +121,10 @@ process_utility(PlannedStmt *statement, const char *text, bool read_only_tree, P
 {
 	HaGuardedSession *session;
 
+	ha_rewrite_make_way(statement->utilityStmt);
 	if (locks_for_dump(statement->utilityStmt))
 	{
-		session = &ha_migration_shmem->session[ha_my_proc_number()];
+		session = ha_migration_session(MyProc);
 		pg_atomic_write_u32(&session->dumping_pid, MyProcPid);
 		PG_TRY();
 		{
@@ -140,7 +142,7 @@ process_utility(PlannedStmt *statement, const char *text, bool read_only_tree, P
 		next_hook()(statement, text, read_only_tree, context, params, environment, dest, completion);
 		return;
 	}
-	session = &ha_migration_shmem->session[ha_my_proc_number()];
+	session = ha_migration_session(MyProc);
 	mark(session);
 	PG_TRY();
 	{
@@ -166,9 +168,10 @@ ha_lock_guard_install(void)
 void
 ha_lock_guard_join_repair(int worker_pid)
 {
-	HaGuardedSession *session = &ha_migration_shmem->session[ha_my_proc_number()];
+	HaGuardedSession *session = ha_migration_session(MyProc);
 
 	pg_atomic_write_u32(&session->preferred_pid, 0);
+	pg_atomic_write_u32(&session->rewritten_table, InvalidOid);
 	pg_atomic_write_u32(&session->worker_pid, worker_pid);
 	pg_write_barrier();
 	pg_atomic_write_u32(&session->repairing_pid, MyProcPid);
@@ -178,7 +181,7 @@ ha_lock_guard_join_repair(int worker_pid)
 const char *
 ha_lock_guard_preferred(void)
 {
-	HaGuardedSession *session = &ha_migration_shmem->session[ha_my_proc_number()];
+	HaGuardedSession *session = ha_migration_session(MyProc);
 	int pid = (int) pg_atomic_read_u32(&session->preferred_pid);
 
 	if (pid == 0)

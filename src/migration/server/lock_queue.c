@@ -99,12 +99,6 @@ loses_patience(PGPROC *waiter, TimestampTz *since)
 	return is_past_patience(*since);
 }
 
-static HaGuardedSession *
-session_of(const PGPROC *proc)
-{
-	return &ha_migration_shmem->session[proc - ProcGlobal->allProcs];
-}
-
 static bool
 has_pid_of(pg_atomic_uint32 *mark, const PGPROC *proc)
 {
@@ -116,13 +110,7 @@ has_pid_of(pg_atomic_uint32 *mark, const PGPROC *proc)
 static bool
 is_guarded(const PGPROC *proc)
 {
-	return has_pid_of(&session_of(proc)->pid, proc);
-}
-
-static bool
-is_repairing(const PGPROC *proc)
-{
-	return has_pid_of(&session_of(proc)->repairing_pid, proc);
+	return has_pid_of(&ha_migration_session(proc)->pid, proc);
 }
 
 /* What is known of a wait is forgotten when the session's next one begins. */
@@ -140,7 +128,7 @@ yield_of(PGPROC *waiter)
 static bool
 reads_or_writes(const Queue *queue, const PGPROC *waiter)
 {
-	if (has_pid_of(&session_of(waiter)->dumping_pid, waiter))
+	if (has_pid_of(&ha_migration_session(waiter)->dumping_pid, waiter))
 		return false;
 	return waiter->waitLockMode <= RowExclusiveLock || queue->lock->tag.locktag_type == LOCKTAG_TRANSACTION;
 }
@@ -291,7 +279,7 @@ must_give_way(const PGPROC *repairer, PGPROC *ddl)
 	bool has_queue;
 	Queue queue;
 
-	if (ddl->waitLock == NULL || is_guarded(ddl) || is_repairing(ddl) || !open_queue(ddl, &queue))
+	if (ddl->waitLock == NULL || is_guarded(ddl) || ha_migration_is_repairing(ddl) || !open_queue(ddl, &queue))
 		return false;
 	is_in_the_way = waits_for_table(&queue, ddl) && is_past_patience(wait_start_of(ddl)) &&
 		oldest_holder(&queue, ddl, repairer).proc != NULL;
@@ -300,17 +288,13 @@ must_give_way(const PGPROC *repairer, PGPROC *ddl)
 	return has_queue || (is_in_the_way && victim_of(ddl, yield_of(ddl)) != 0);
 }
 
-/* A worker is canceled only once, so that it can clean up. */
 static void
 cancel_repair(uint32 worker_pid, const PGPROC *ddl)
 {
 	for (PGPROC *proc = ProcGlobal->allProcs; proc < ProcGlobal->allProcs + ha_shmem_process_count(); proc++)
 	{
-		uint32 none = 0;
-
-		if ((uint32) proc->pid == worker_pid && is_repairing(proc) &&
-			pg_atomic_compare_exchange_u32(&session_of(proc)->preferred_pid, &none, ddl->pid))
-			(void) kill((pid_t) worker_pid, SIGINT);
+		if ((uint32) proc->pid == worker_pid)
+			ha_migration_cancel_repair(proc, ddl->pid);
 	}
 }
 
@@ -320,7 +304,7 @@ serve_repairer(const PGPROC *repairer)
 	for (PGPROC *ddl = ProcGlobal->allProcs; ddl < ProcGlobal->allProcs + ha_shmem_process_count(); ddl++)
 	{
 		if (must_give_way(repairer, ddl))
-			cancel_repair(pg_atomic_read_u32(&session_of(repairer)->worker_pid), ddl);
+			cancel_repair(pg_atomic_read_u32(&ha_migration_session(repairer)->worker_pid), ddl);
 	}
 }
 
@@ -330,7 +314,7 @@ serve_repairer(const PGPROC *repairer)
 static bool
 serve_guarded(PGPROC *ddl)
 {
-	HaGuardedSession *session = session_of(ddl);
+	HaGuardedSession *session = ha_migration_session(ddl);
 	bool is_yielding = false;
 	bool wants_table;
 	Queue queue;
@@ -362,14 +346,14 @@ ha_lock_queue_serve(void)
 		(void) pg_atomic_exchange_u32(&ha_migration_shmem->is_watched, false);
 	for (PGPROC *proc = ProcGlobal->allProcs; proc < ProcGlobal->allProcs + ha_shmem_process_count(); proc++)
 	{
-		if (!is_guarded(proc) && !is_repairing(proc))
+		if (!is_guarded(proc) && !ha_migration_is_repairing(proc))
 			continue;
 		if (yields == NULL)
 			yields = MemoryContextAllocZero(TopMemoryContext, sizeof(Yield) * ha_shmem_process_count());
 		watch_until_us = now_us + LINGER_US;
 		if (is_guarded(proc))
 			is_urgent |= serve_guarded(proc);
-		if (is_repairing(proc))
+		if (ha_migration_is_repairing(proc))
 			serve_repairer(proc);
 	}
 	if (now_us > watch_until_us)

@@ -22,8 +22,11 @@ typedef struct HaGuardedSession
 	pg_atomic_uint32 repairing_pid;
 	pg_atomic_uint32 worker_pid;
 
-	/* The sender worker writes the pid of a waiting session here before it cancels a repair's worker. */
+	/* Whoever cancels a repair's worker first writes the pid of the waiting session here. */
 	pg_atomic_uint32 preferred_pid;
+
+	/* A repair's worker writes the OID of the table on which pg_repack is working; see rewrite.h. */
+	pg_atomic_uint32 rewritten_table;
 } HaGuardedSession;
 
 typedef struct HaMigrationShmem
@@ -34,5 +37,11 @@ typedef struct HaMigrationShmem
 
 extern HaMigrationShmem *ha_migration_shmem;
 extern const HaShmemPart ha_migration_shmem_part;
+
+extern HaGuardedSession *ha_migration_session(const PGPROC *proc);
+extern bool ha_migration_is_repairing(const PGPROC *proc);
+
+/* A worker is canceled only once, so that it can clean up. */
+extern void ha_migration_cancel_repair(const PGPROC *worker, int preferred_pid);
 
 #endif

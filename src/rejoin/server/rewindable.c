@@ -18,7 +18,7 @@
 
 #define FAILOVER_US (2000 * HA_US_PER_MS) /* one that goes well leaves the slots as they are */
 
-/* It lacks the prefix of the members' slots, any of whose names a member can have. */
+/* This name lacks the prefix of the members' slots, so that it cannot be the name of one of them. */
 #define STOP_SLOT "haops_stopping"
 
 /* Where a slot stood before it was set back. */

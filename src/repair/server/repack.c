@@ -14,6 +14,7 @@
 #include "common/child.h"
 #include "common/clock.h"
 #include "migration/server/lock_guard.h"
+#include "migration/server/rewrite.h"
 #include "postmaster/postmaster.h"
 #include "repair/server/owners_code.h"
 #include "storage/ipc.h"
@@ -25,8 +26,7 @@
 #define POLL_MS 100
 #define LIMIT_US (HA_US_PER_MS * 1000 * SECS_PER_DAY)
 
-/* After SIGINT, pg_repack drops its trigger and its tables. */
-#define CLEAN_UP_US (30000 * HA_US_PER_MS)
+#define CLEAN_UP_US (HA_REWRITE_CLEAN_UP_MS * HA_US_PER_MS)
 
 /* Some versions paste the names of the database and the role into a connection string. */
 #define UNSAFE_CHARACTERS " \t\n\r\f\v='\\:"
@@ -59,6 +59,7 @@ interrupt_child(int code, Datum argument)
 {
 	if (ha_child_runs(&child))
 		ha_child_shut_down(&child, SIGINT, CLEAN_UP_US);
+	ha_rewrite_announce(InvalidOid);
 }
 
 static char *
@@ -130,11 +131,12 @@ ha_repack(Oid table)
 {
 	Oid file = file_of(table);
 
-	StartTransactionCommand();
-	start_child(table);
-	CommitTransactionCommand();
+	ha_rewrite_announce(table);
 	PG_ENSURE_ERROR_CLEANUP(interrupt_child, 0);
 	{
+		StartTransactionCommand();
+		start_child(table);
+		CommitTransactionCommand();
 		while (!ha_child_serve(&child, ha_clock_now()))
 		{
 			(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, POLL_MS, PG_WAIT_EXTENSION);
@@ -143,6 +145,7 @@ ha_repack(Oid table)
 		}
 	}
 	PG_END_ENSURE_ERROR_CLEANUP(interrupt_child, 0);
+	ha_rewrite_announce(InvalidOid);
 	if (child.exit_code != 0 || file_of(table) == file)
 		ereport(ERROR, errcode(ERRCODE_EXTERNAL_ROUTINE_EXCEPTION),
 				errmsg("pg_repack failed: %.*s", (int) child.output_bytes, child.output));

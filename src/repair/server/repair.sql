@@ -111,7 +111,7 @@ DECLARE
 	matchers pg_catalog.jsonb;
 BEGIN
 	PERFORM haops_internal.silence_place();
-	SELECT jsonb_object_agg(l.key, regexp_replace(l.value, '^!|[*]', '?', 'g')) INTO matchers
+	SELECT jsonb_object_agg(l.key, regexp_replace(l.value, E'^!|[*?\\\\]', E'\\\\\\&', 'g')) INTO matchers
 	FROM haops.alert_rule r, jsonb_each_text(alert.labels) l
 	WHERE r.name = alert.rule AND (r.identified_by IS NULL OR r.labels ? l.key
 		OR replace(l.key, 'exported_node', 'node') = ANY (r.identified_by)

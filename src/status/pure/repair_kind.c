@@ -85,8 +85,8 @@ static const HaRepairWords words[HA_REPAIR_KIND_COUNT] = {
 		 {"This table is still bloated, and the disks have room for a copy.",
 		  "该表仍然膨胀，且磁盘空间足以容纳一份副本。"},
 		 {"No row is lost. The whole table goes through the WAL, and it is locked for a moment at the end. "
-		  "A migration of this table can fail meanwhile.",
-		  "不会丢失数据。整个表都会写入 WAL，结束时会短暂锁表。期间对该表的迁移可能失败。"}},
+		  "A migration of this table can cancel the repair.",
+		  "不会丢失数据。整个表都会写入 WAL，结束时会短暂锁表。期间对该表的迁移可能会取消此修复。"}},
 };
 
 HaRepairKind

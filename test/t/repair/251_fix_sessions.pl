@@ -161,7 +161,7 @@ subtest 'a rule cannot smuggle a repair in' => sub {
 
 subtest 'silence and escalation' => sub {
 	$story->rule('queue');
-	$story->wrong('queue', '!a*' => 95, 'night' => 96);
+	$story->wrong('queue', '!a*' => 95, '!ab' => 95, 'night' => 96);
 	my $number = $story->until_sql(q{SELECT max(number) FROM haops.alerts WHERE labels ->> 'thing' = '!a*'},
 		'it fires');
 	like(program('n2', 'silence', $number, qw(--for 30min)), qr/^0: alert $number is silenced until/, 'on a standby');

@@ -10,7 +10,7 @@ my $story = HaAlerts->new(nodes => 2, witnesses => 1, receiver => { no_limits =>
 my $c = $story->cluster;
 
 $c->trust_socket($_) for qw(n1 n2);
-$story->sql($_) for 'CREATE ROLE app LOGIN', 'CREATE DATABASE shop OWNER app';
+$story->sql($_) for 'CREATE ROLE app LOGIN', 'CREATE ROLE stranger LOGIN', 'CREATE DATABASE shop OWNER app';
 my ($app, $old) = map { $c->session('n1', dbname => 'shop', user => 'app') } 1, 2;
 my $admin = $c->session('n1', dbname => 'shop');
 my $shop_oid = $story->sql(q{SELECT oid FROM pg_database WHERE datname = 'shop'});
@@ -73,6 +73,30 @@ sub gives_way
 	return;
 }
 
+# pg_repack has made its log, and waits for the transaction of $old.
+sub stops_repack
+{
+	my ($number, $ddl) = @_;
+	my $migration = $c->session('n1', dbname => 'shop', user => 'app', application_name => 'deploy');
+	my $stranger = $c->session('n1', dbname => 'shop', user => 'stranger');
+	my $running = "SELECT count(*) FROM haops.repairs WHERE number = $number AND state = 'running'";
+
+	$old->do('BEGIN ISOLATION LEVEL REPEATABLE READ; INSERT INTO callers VALUES (NULL)');
+	$story->sql("SELECT FROM haops.fix($number)");
+	$story->until_sql(q{SELECT count(*) > 0 FROM pg_stat_activity WHERE query ~ '^SELECT pid FROM pg_locks'},
+		'pg_repack waits for older transactions');
+	like($stranger->error($ddl), qr/must be owner/, 'another role cannot change the table');
+	is($story->sql($running), 1, 'nor cancel the repair');
+	is($migration->error("SET statement_timeout = '60s'; $ddl"), '', "its owner can run $ddl");
+	$old->do('ROLLBACK');
+	$story->until_sql("SELECT ($running) = 0", 'the repair ends');
+	is($story->sql("SELECT bool_and(error ~ 'gave way to session') FROM haops.repairs WHERE number = $number"),
+		't', 'and says why');
+	is($admin->do(q{SELECT count(*) FROM pg_trigger WHERE tgrelid = 'carts'::regclass}), 0, 'it leaves no trigger');
+	$app->do('ANALYZE carts');
+	return;
+}
+
 subtest 'invalid indexes' => sub {
 	$app->do(q{CREATE TABLE pay (id int); INSERT INTO pay VALUES (1), (1); CREATE TABLE callers (name text)});
 	$app->error(q{CREATE UNIQUE INDEX CONCURRENTLY "it's; 唯一" ON pay (id)});
@@ -101,12 +125,7 @@ subtest 'bloat' => sub {
 	my $number = number_of('carts');
 	if ($admin->do('SHOW server_version_num') < 190_000)
 	{
-		$old->do('BEGIN ISOLATION LEVEL REPEATABLE READ; INSERT INTO callers VALUES (NULL)');
-		$story->sql("SELECT FROM haops.fix($number)");
-		$story->until_sql(q{SELECT count(*) > 0 FROM pg_stat_activity WHERE query ~ '^SELECT pid FROM pg_locks'},
-			'pg_repack waits for older transactions');
-		gives_way($number, 'carts');
-		is($admin->do(q{SELECT count(*) FROM pg_trigger WHERE tgrelid = 'carts'::regclass}), 0, 'it leaves no trigger');
+		stops_repack($number, $_) for 'ALTER TABLE carts ADD paid bool DEFAULT false', 'CREATE INDEX ON carts (paid)';
 	}
 	like(fix($number), qr/^0: /, 'another one is rewritten');
 	is($app->do(q{SELECT count(*), pg_relation_size('carts') < 1e6 FROM carts}), '6000|t', 'whole, and small');
