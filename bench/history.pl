@@ -251,6 +251,18 @@ sub measure_idle_cpu
 	return;
 }
 
+# A real week is added up hour by hour. A changed limit makes the monitor look at this one now.
+sub await_sums
+{
+	my ($side) = @_;
+	my $directory = $side->{server}->data('n1') . '/pg_haops_history';
+	my ($oldest) = map { m{([^/]+)$} } grep { -s > 100_000 } glob "$directory/*.sessions.week";
+
+	$side->{dba}->do($_) for "ALTER SYSTEM SET pg_haops.history_size = '2000MB'", 'SELECT pg_reload_conf()';
+	$side->{server}->until_true(sub { -e "$directory/sums/$oldest" }, 'the week is added up', 600);
+	return;
+}
+
 # The server keeps an answer for two seconds, so each request has a period of its own.
 sub measure_views
 {
@@ -316,6 +328,7 @@ for my $databases (@counts)
 	each_of(\@sides, sub { $_[0]{throughput_ratio_quartiles} = throughput_ratios() });
 	each_of(\@sides, sub { end_clients('sessions', @{ $_[1]{clients} }) });
 	each_of(\@sides, sub { $_[0]{week_mb} = generate_week($databases, $_[0]{version} ne '1.1') });
+	await_sums($sides[0]);
 	measure_idle_cpu(\@sides);
 	measure_views($sides[0]);
 	measure_hours(\@sides, $_) for qw(session_history statement_activity statement_changes);

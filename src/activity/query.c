@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "activity/segment.h"
+#include "activity/sums.h"
 
 static bool
 may_overlap(const HaActivityQuery *query, const HaActivitySegment *segment)
@@ -21,7 +21,7 @@ may_overlap(const HaActivityQuery *query, const HaActivitySegment *segment)
 }
 
 static bool
-add_block(const HaActivityQuery *query, const HaActivityBlock *block, HaActivityResult *result)
+add_block(const HaActivityQuery *query, const HaActivityBlock *block, int64_t longest_ms, HaActivityResult *result)
 {
 	uint32_t oid_label = ha_activity_layout[query->kind].oid_label;
 	const HaActivityFilter filter = {.member = query->member,
@@ -38,7 +38,7 @@ add_block(const HaActivityQuery *query, const HaActivityBlock *block, HaActivity
 		return true;
 	result->since_ms = result->since_ms != 0 ? MIN(result->since_ms, block->from_ms) : block->from_ms;
 	result->until_ms = MAX(result->until_ms, block->to_ms);
-	result->longest_ms = MAX(result->longest_ms, block->to_ms - block->from_ms);
+	result->longest_ms = MAX(result->longest_ms, longest_ms);
 	return ha_activity_block_decode(block, &filter, result->table);
 }
 
@@ -57,8 +57,36 @@ fold_if_large(HaActivityResult *result)
 	return true;
 }
 
+/* A sum stands for its blocks if the query would add up all of them anyway. */
 static bool
-add_segment(const HaActivityQuery *query, const HaActivitySegment *segment, HaActivityResult *result, HaFault *fault)
+covers(const HaActivityQuery *query, int64_t from_ms, int64_t to_ms)
+{
+	return query->from_ms <= from_ms && to_ms <= query->to_ms &&
+		(query->step_ms == 0 || from_ms / query->step_ms == (to_ms - 1) / query->step_ms);
+}
+
+static bool
+read_sum(const HaActivityQuery *query, const HaActivitySegment *segment, HaActivitySum *sum)
+{
+	if (!covers(query, segment->start_ms, ha_activity_segment_end_ms(segment)) ||
+		!ha_activity_sum_read(query->directory, segment, sum))
+		return false;
+	if (covers(query, sum->block.from_ms, sum->block.to_ms))
+		return true;
+	free(sum->data);
+	return false;
+}
+
+static bool
+add_rows(const HaActivityQuery *query, const HaActivityBlock *block, int64_t longest_ms, HaActivityResult *result,
+		 HaFault *fault)
+{
+	return (add_block(query, block, longest_ms, result) && (query->step_ms > 0 || fold_if_large(result))) ||
+		ha_fault(fault, "Choose a shorter period", "the history of this period has too many distinct rows");
+}
+
+static bool
+add_blocks(const HaActivityQuery *query, const HaActivitySegment *segment, HaActivityResult *result, HaFault *fault)
 {
 	HaActivityBlock block;
 	size_t size;
@@ -69,11 +97,26 @@ add_segment(const HaActivityQuery *query, const HaActivitySegment *segment, HaAc
 		return ha_fault(fault, NULL, "could not read file \"%s\": %m",
 						ha_activity_segment_path(query->directory, segment).text);
 	for (size_t offset = 0; ok && ha_activity_block_next(data, size, &offset, &block);)
-		ok = add_block(query, &block, result) && (query->step_ms > 0 || fold_if_large(result));
+		ok = add_rows(query, &block, block.to_ms - block.from_ms, result, fault);
 	free(data);
-	if (!ok)
-		return ha_fault(fault, "Choose a shorter period", "the history of this period has too many distinct rows");
-	return query->cancelled == NULL || !query->cancelled() || ha_fault(fault, NULL, "reading the history was canceled");
+	return ok;
+}
+
+static bool
+add_segment(const HaActivityQuery *query, const HaActivitySegment *segment, HaActivityResult *result, HaFault *fault)
+{
+	HaActivitySum sum;
+	bool ok;
+
+	if (read_sum(query, segment, &sum))
+	{
+		ok = add_rows(query, &sum.block, sum.longest_ms, result, fault);
+		free(sum.data);
+	}
+	else
+		ok = add_blocks(query, segment, result, fault);
+	return ok &&
+		(query->cancelled == NULL || !query->cancelled() || ha_fault(fault, NULL, "reading the history was canceled"));
 }
 
 bool

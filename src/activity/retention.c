@@ -11,6 +11,7 @@
 
 #include "activity/list.h"
 #include "activity/segment.h"
+#include "activity/sums.h"
 #include "common/clock.h"
 #include "common/files.h"
 
@@ -149,5 +150,6 @@ ha_activity_retain(const char *directory, const HaActivityRetention *retention)
 			ha_files_discard(path.text);
 	}
 	free(list);
-	return done;
+	return done &&
+		ha_activity_sums_renew(directory, retention->max_bytes - bytes, retention->now_ms, retention->deadline_us);
 }

@@ -20,7 +20,7 @@ typedef struct HaActivityRetention
  */
 extern int64_t ha_activity_keep_ms(const char *directory, int64_t now_ms, int64_t keep_ms);
 
-/* False when there is more to do. The size limit applies to what is left after thinning. */
+/* False when there is more to do. The size limit applies to what is left after thinning; sums get the rest. */
 extern bool ha_activity_retain(const char *directory, const HaActivityRetention *retention);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "activity/pure/abridge.h"
@@ -15,6 +16,7 @@
 #include "activity/query.h"
 #include "activity/retention.h"
 #include "activity/segment.h"
+#include "activity/sums.h"
 #include "common/files.h"
 
 #define START_MS (10000 * HA_DAY_MS)
@@ -95,6 +97,39 @@ replay_adds_nothing_twice(void **state)
 	assert_int_equal(calls(0, 999, NULL), 30 * 101);
 	assert_int_equal(calls(359, 360, "1"), 2 * 50);
 	assert_int_equal(calls(0, 999, "3"), 0);
+}
+
+static void
+a_sum_answers_as_its_segment_does_until_that_changes(void **)
+{
+	HaActivitySegment segment = ha_activity_segment("../n1", HA_ACTIVITY_STATEMENTS, START_MS + 1);
+	HaActivitySum sum;
+
+	receive(0, 299, 101);
+	retain(2, INT64_MAX);
+	assert_true(ha_activity_sum_read(directory.text, &segment, &sum));
+	free(sum.data);
+	assert_int_equal(calls(0, 999, NULL), 300 * 101);
+	assert_int_equal(result.longest_ms, STEP_MS);
+	assert_int_equal(result.until_ms, START_MS + 300 * STEP_MS);
+	assert_int_equal(calls(0, 999, "1"), 300 * 50);
+	assert_int_equal(calls(1, 999, NULL), 299 * 101);
+	receive(300, 300, 101);
+	assert_int_equal(calls(0, 999, NULL), 301 * 101);
+}
+
+static void
+sums_take_no_room_from_the_history(void **)
+{
+	HaActivitySegment segment = ha_activity_segment("../n1", HA_ACTIVITY_STATEMENTS, START_MS + 1);
+	struct stat about;
+
+	receive(0, 299, 101);
+	retain(2, INT64_MAX);
+	assert_int_equal(stat(ha_activity_segment_path(directory.text, &segment).text, &about), 0);
+	retain(2, about.st_size);
+	assert_true(ha_files_is_empty(ha_path("%s/sums", directory.text).text));
+	assert_int_equal(calls(0, 999, NULL), 300 * 101);
 }
 
 static void
@@ -287,6 +322,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(replay_adds_nothing_twice, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(a_sum_answers_as_its_segment_does_until_that_changes, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(sums_take_no_room_from_the_history, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(damage_costs_only_its_block, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(thinning_keeps_sums_and_gaps, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(the_oldest_goes_first, set_up, tear_down),
