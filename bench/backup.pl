@@ -10,7 +10,7 @@ use Time::HiRes qw(time);
 my ($gb, $rounds, $seconds, $only, $json) = (10, 3, 5, '');
 GetOptions('gb=f' => \$gb, 'rounds=i' => \$rounds, 'seconds=i' => \$seconds, 'only=s' => \$only, json => \$json)
   or exit 2;
-die "usage: see bench/backup\n" if @ARGV || $only !~ /^(?:speed|copy|increment|cost|undo|range)?$/;
+die "usage: see bench/backup\n" if @ARGV || $only !~ /^(?:speed|copy|increment|cost|undo|range|subset)?$/;
 my ($major) = `postgres --version` =~ /(\d+)/;
 my $cluster = HaOps->new(nodes => 1, options => "max_wal_size = 1GB\nwal_keep_size = 256MB\narchive_mode = on\n"
 	  . "archive_command = 'test ! -e \$HAOPS_STAND_INS/archiving || pgbackrest --config=\$HAOPS_STAND_INS/rest.conf"
@@ -249,6 +249,32 @@ sub range
 	return;
 }
 
+# A thousand rows of a small table are wrong, on a server that consists mostly of another table.
+sub subset
+{
+	my %options = (whole => "--data $dir/copy --to", table => '--table orders --to', undo => '--undo');
+
+	$backup->sql('CREATE TABLE orders AS SELECT g AS id, md5(g::text) AS note FROM generate_series(1, 100000) g;
+		ALTER TABLE orders ADD PRIMARY KEY (id)');
+	$backup->start(qw(--drill-every never --max-rate 1024));
+	$backup->until_good(1);
+	my $since = $backup->now;
+	$backup->sql(q{UPDATE orders SET note = 'wrong' WHERE id % 100 = 0});
+	$backup->until_received;
+	my ($position) = ($backup->run('backups', '--commits', $since))[1] =~ /1000 updated.* (\S+)$/m;
+	for my $way ((sort keys %options) x $rounds)
+	{
+		remove("$dir/copy");
+		measure($way => sub { $cluster->run_ok('sh', '-c',
+			'pg_haops restore --dir ' . $backup->dir . " $options{$way} $position >$dir/$way.sql") });
+	}
+	$cluster->run_ok(qw(psql -Xq -d postgres), @to_leader, '-f', "$dir/undo.sql");
+	die 'the rows are not back' if $backup->sql(q{SELECT count(*) FROM orders WHERE note = 'wrong'}) != 0;
+	$result{"${_}_s"} = round(median(@{ $took{$_} })) for keys %took;
+	$result{"${_}_ratio"} = round($result{"${_}_s"} / $result{whole_s}) for qw(table undo);
+	return;
+}
+
 undo() if $only eq 'undo';
 range() if $only eq 'range';
 if ($only !~ /^(cost|undo|range)$/)
@@ -257,6 +283,7 @@ if ($only !~ /^(cost|undo|range)$/)
 	$backup->sql('CHECKPOINT');
 	$result{size_bytes} = 0 + $backup->sql('SELECT sum(pg_database_size(oid)) FROM pg_database');
 }
+subset() if $only eq 'subset';
 speed() if $only =~ /^(speed|copy)?$/;
 increment() if $only =~ /^(increment)?$/;
 cost() if $only =~ /^(cost)?$/;

@@ -279,6 +279,13 @@ ha_commit_tally_find(const HaCommitTally *tally, const HaTableName *wanted, cons
 	return false;
 }
 
+void
+ha_commit_tally_list_files(const HaCommitTally *tally, void (*take)(void *self, uint32_t number), void *self)
+{
+	for (const HaFileTally *file = tally->files; file != NULL; file = file->next)
+		take(self, file->relation.file);
+}
+
 const char *
 ha_commit_tally_database(const HaCommitTally *tally)
 {

@@ -72,6 +72,10 @@ extern bool ha_commit_tally_read(HaCommitTally *tally, const HaWalRecord *record
 extern bool
 ha_commit_tally_find(const HaCommitTally *tally, const HaTableName *wanted, const char **database, HaTableName *found);
 
+/* Passes the number of each file whose rows the last commit has changed. */
+extern void
+ha_commit_tally_list_files(const HaCommitTally *tally, void (*take)(void *self, uint32_t number), void *self);
+
 /* Returns the database of the last commit, or NULL if the WAL does not name it. */
 extern const char *ha_commit_tally_database(const HaCommitTally *tally);
 

@@ -360,6 +360,17 @@ compare(HaRestore *restore, HaFault *fault)
 							ha_wal_folder_path(wal, file).text);
 }
 
+/* The subset of a chain is copied, and then put together. */
+static uint64_t
+copy_bytes(const HaRestore *restore)
+{
+	if (restore->subset == NULL)
+		return ha_plan_bytes(restore->plan);
+	if (restore->plan->backup->incremental)
+		return 2 * restore->subset->kept_bytes;
+	return restore->subset->kept_bytes;
+}
+
 /* A search for the target can have fetched more WAL than the plan needs, and to the same disk. */
 static bool
 check_space(const HaRestore *restore, HaFault *fault)
@@ -367,8 +378,8 @@ check_space(const HaRestore *restore, HaFault *fault)
 	const HaPlan *plan = restore->plan;
 	const HaArchive *archive = &plan->catalog->wal.archive;
 	uint64_t unfetched = (uint64_t) ha_archive_count_unfetched(archive, plan->backup->start_lsn, plan->expected_lsn);
-	uint64_t copied = restore->takes_files && !plan->backup->incremental ? 0 : ha_plan_bytes(plan);
-	uint64_t needed = copied + ha_plan_bytes(plan) / 10 + unfetched * archive->files.segment_bytes;
+	uint64_t copied = restore->takes_files && !plan->backup->incremental ? 0 : copy_bytes(restore);
+	uint64_t needed = copied + copy_bytes(restore) / 10 + unfetched * archive->files.segment_bytes;
 	uint64_t space;
 
 	if (ha_files_space(restore->data.text) < needed + ha_repository_reserve(restore->data.text))
@@ -379,13 +390,22 @@ check_space(const HaRestore *restore, HaFault *fault)
 				 ha_moment_size(needed).text, ha_moment_size(space).text);
 }
 
+static bool
+copy_files(HaRestore *restore, HaFault *fault)
+{
+	if (restore->subset != NULL)
+		return ha_restore_copy_subset(restore, fault);
+	if (ha_repository_has_stanza(restore->plan->catalog->repository))
+		return ha_pgbackrest_restore(restore, fault);
+	return copy_and_verify(restore, fault);
+}
+
 bool
 ha_restore_copy(HaRestore *restore, HaFault *fault)
 {
-	bool fetches = ha_repository_has_stanza(restore->plan->catalog->repository);
 	const char *data = restore->data.text;
 
-	if (!(fetches ? ha_pgbackrest_restore : copy_and_verify)(restore, fault))
+	if (!copy_files(restore, fault))
 		return false;
 	if (chmod(data, 0700) != 0 || nftw(data, make_writable, 16, FTW_PHYS) != 0)
 		return ha_file_fault(fault, HA_FILE_SET_PERMISSIONS, data);

@@ -9,6 +9,7 @@
 
 #include "backup/drop_tracker.h"
 #include "backup/plan.h"
+#include "backup/subset.h"
 #include "common/task.h"
 #include "settings/saved.h"
 
@@ -32,9 +33,11 @@ typedef struct HaRestore
 	bool quiet;					  /* no progress is told */
 	HaUs limit_us;				  /* for each phase; 0 = none */
 	HaRestoreUse use;
-	const char *config; /* This directory gets the configuration files; NULL means the data directory. */
-	bool keeps_wal;		/* HA_RESTORE_WORK gets all WAL since the start of the backup. */
-	bool takes_files;	/* The repository is a temporary copy, so the backup's files are linked, and then changed. */
+	const char *config;	 /* This directory gets the configuration files; NULL means the data directory. */
+	bool keeps_wal;		 /* HA_RESTORE_WORK gets all WAL since the start of the backup. */
+	bool takes_files;	 /* The repository is a temporary copy, so the backup's files are linked, and then changed. */
+	bool is_thrown_away; /* Nothing of the copy has to reach the disk. */
+	HaSubset *subset;	 /* This is NULL if all files are restored; see subset.h. */
 
 	const char *const *pgbackrest_options; /* These end with NULL, and say whether it is a delta; NULL = none. */
 
@@ -72,6 +75,12 @@ extern bool ha_restore_copy(HaRestore *restore, HaFault *fault);
 extern bool ha_restore_finish(HaRestore *restore, HaFault *fault);
 
 /* ---- Or, of a copy that will be thrown away: asking it ---- */
+
+/* Before ha_restore_run(): chooses what an attempt leaves out. Returns false if the whole server is to be restored. */
+extern bool ha_restore_plan_subset(const HaRestore *restore, HaSubset *subset);
+
+/* This function is called before any row is read. It does nothing without a subset. */
+[[nodiscard]] extern bool ha_restore_remove_holes(const HaRestore *restore, HaFault *fault);
 
 /* Starts its server, with a superuser of ours. To be closed in either case. */
 extern bool ha_restore_open(HaRestore *restore, HaFault *fault);
@@ -123,8 +132,18 @@ extern bool ha_restore_print_dropped(HaRestore *restore, const char *database, c
 /* The files of the plan's backup, checked, without recovery settings. */
 extern bool ha_pgbackrest_restore(HaRestore *restore, HaFault *fault);
 
+/* Copies and checks the files of restore->subset, and makes its holes. Each engine lists and copies in its own way. */
+[[nodiscard]] extern bool ha_restore_copy_subset(HaRestore *restore, HaFault *fault);
+[[nodiscard]] extern bool ha_restore_list_own(const HaRestore *restore, HaSubset *subset);
+[[nodiscard]] extern bool ha_restore_copy_own_subset(HaRestore *restore, HaFault *fault);
+[[nodiscard]] extern bool ha_restore_list_pgbackrest(const HaRestore *restore, HaSubset *subset);
+[[nodiscard]] extern bool ha_restore_copy_pgbackrest_subset(HaRestore *restore, HaFault *fault);
+
 /* Reports how far the copy is, judging by the free space of its disk before the copy and now. */
 extern void ha_restore_tell_copy(const HaRestore *restore, uint64_t space_before);
+
+/* Returns true with a fault if a phase must end: the program is interrupted, or has used up its time or its disk. */
+extern bool ha_restore_is_over(const HaRestore *restore, HaUs began_us, HaFault *fault);
 
 /* Waits for a task, within the limit of a phase that began at began_us. False with a passing fault: it was stopped. */
 extern bool ha_restore_await(const HaRestore *restore, HaTask *task, HaUs began_us, HaFault *fault);

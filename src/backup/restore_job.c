@@ -24,6 +24,9 @@
 #define COPY_RATE 150e6
 #define REPLAY_RATE 40e6
 
+/* A rewritten catalog, the catalogs that it describes, and the table can each cost one. */
+#define SUBSET_ATTEMPTS_MAX 4
+
 /* Returns the directory for pg_wal that root has to give to the server's owner, or NULL. */
 static const char *
 wal_volume(HaRestoreJob *job, const char *data)
@@ -252,12 +255,51 @@ use_copy(HaRestoreJob *job, HaFault *fault)
 }
 
 static bool
+recover(HaRestoreJob *job, HaFault *fault)
+{
+	HaUs began_us = ha_clock_now().mono_us;
+
+	if (!ha_restore_run(&job->restore, fault) || !check_members_lost(job, job->restore.plan, true, fault))
+		return false;
+	ha_command_say("recovery ended at " HA_LSN_FORMAT ", as expected, after %s", HA_LSN_ARGS(job->restore.reached_lsn),
+				   ha_moment_length(ha_clock_now().mono_us - began_us).text);
+	return true;
+}
+
+/* Returns false if it takes the whole server to get an outcome. Otherwise the outcome is in *ok. */
+static bool
+print_from_subset(HaRestoreJob *job, bool *ok, HaFault *fault)
+{
+	HaRestore *restore = &job->restore;
+	HaSubset *subset = &job->subset;
+
+	for (int attempt = 0; attempt < SUBSET_ATTEMPTS_MAX && ha_restore_plan_subset(restore, subset); attempt++)
+	{
+		ha_command_say("restoring %s, and leaving out %s of tables and indexes",
+					   ha_moment_size(subset->kept_bytes).text, ha_moment_size(subset->hole_bytes).text);
+		restore->subset = subset;
+		*ok = recover(job, fault) && use_copy(job, fault);
+		restore->subset = NULL;
+		restore->recover_us = 0;
+		if (*ok || subset->is_enough || ha_process_interrupted() || !ha_files_empty(restore->data.text, fault) ||
+			(ha_files_exists(restore->tablespaces.text) && !ha_files_empty(restore->tablespaces.text, fault)))
+			return true;
+		if (!subset->is_short)
+		{
+			ha_command_say("restoring the whole server, because a part of it was not enough: %s", fault->text);
+			break;
+		}
+		ha_command_say("some of these files are needed after all");
+	}
+	return false;
+}
+
+static bool
 carry_out(HaRestoreJob *job, HaPlan *plan, HaFault *fault)
 {
 	static const char *locations[HA_OPTION_LIST_MAX + 1];
 	bool has_link_map = job->recover_cluster && ha_repository_has_stanza(&job->repository);
 	bool existed = ha_files_exists(job->data);
-	HaUs began_us = ha_clock_now().mono_us;
 	bool ok;
 
 	job->restore.plan = plan;
@@ -268,13 +310,14 @@ carry_out(HaRestoreJob *job, HaPlan *plan, HaFault *fault)
 	job->restore.takes_files = job->temporary_repository.text[0] != '\0' &&
 		!ha_repository_has_stanza(&job->repository) &&
 		is_on_same_volume(job->restore.data.text, job->temporary_repository.text);
-	ok = ha_restore_run(&job->restore, fault) && check_members_lost(job, plan, true, fault);
-	if (ok)
-		ha_command_say("recovery ended at " HA_LSN_FORMAT ", as expected, after %s",
-					   HA_LSN_ARGS(job->restore.reached_lsn), ha_moment_length(ha_clock_now().mono_us - began_us).text);
-	if (ok && job->recover_cluster)
-		return finish_recovery(job, fault);
-	ok = ok && use_copy(job, fault);
+	job->restore.is_thrown_away = job->prints_sql;
+	if (!job->prints_sql || !print_from_subset(job, &ok, fault))
+	{
+		ok = recover(job, fault);
+		if (ok && job->recover_cluster)
+			return finish_recovery(job, fault);
+		ok = ok && use_copy(job, fault);
+	}
 	ok = ok && (!job->as_cluster || ha_origin_write(job->restore.data.text, false, false, fault));
 	if (!ok && fault->lasting && job->restore.recover_us != 0 && job->scratch_lock < 0)
 		ha_command_say("\"%s\" was kept for inspection, but it does not contain the requested data",
@@ -343,6 +386,9 @@ prepare_sql(HaRestoreJob *job, const HaCatalog *catalog, HaTarget *target, HaFau
 	if (job->before_drop &&
 		!ha_drop_search(catalog, job->table, job->database, job->to != NULL ? target : NULL, &job->drop, fault))
 		return false;
+	/* A table's first file has the number of the table. */
+	ha_subset_want(&job->subset, job->drop.record.table_oid);
+	job->undo.subset = &job->subset;
 	job->undo.filter.table = job->table;
 	job->undo.filter.database = job->database;
 	if (job->undo_position != NULL && !ha_undo_find(&job->undo, catalog, fault))
@@ -387,6 +433,7 @@ open_and_restore(HaRestoreJob *job, HaTarget *target, HaFault *fault)
 		(!job->prints_sql || prepare_sql(job, &catalog, target, fault)) &&
 		plan_and_restore(job, &catalog, target, fault);
 	ha_restore_scratch_close(&job->repository, job->scratch_lock);
+	ha_subset_free(&job->subset);
 	ha_catalog_close(&catalog);
 	close(lock);
 	return ok;

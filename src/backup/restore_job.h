@@ -41,6 +41,7 @@ typedef struct HaRestoreJob
 	HaRestore restore;
 	HaTableDrop drop;
 	HaUndo undo;
+	HaSubset subset;
 	int scratch_lock;
 	HaPath temporary_repository;
 	HaRestoreLinks links;

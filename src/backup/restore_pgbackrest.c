@@ -89,7 +89,7 @@ copy_with_progress(const HaRestore *restore, HaFault *fault)
 		return false;
 	while (ha_worker_runs(&worker) && ha_process_pause(TURN_US))
 	{
-		if (restore->quiet || ha_clock_now().mono_us - told_us < TELL_EVERY_US)
+		if (restore->quiet || restore->subset != NULL || ha_clock_now().mono_us - told_us < TELL_EVERY_US)
 			continue;
 		told_us = ha_clock_now().mono_us;
 		ha_restore_tell_copy(restore, space_before);
@@ -107,6 +107,8 @@ ha_pgbackrest_restore(HaRestore *restore, HaFault *fault)
 	HaFault unstored;
 
 	restore->copy_us = ha_clock_now().mono_us - began_us;
+	if (restore->subset != NULL) /* A partial check gives no verdict. */
+		return ok && drop_recovery_settings(restore, fault);
 	if (!ok && !fault->lasting)
 		return false;
 	backup.state = ok ? HA_BACKUP_GOOD : HA_BACKUP_DAMAGED;

@@ -70,8 +70,8 @@ static const char opening[] =
 	" WHERE encode(namesend(datname), 'hex') !~ '^([0-7].|(c[2-9a-f]|d.|e0[ab].|ed[89].|(e[1-9abcef]|"
 	"f0[9ab].|f48.|f[1-3][89ab].)[89ab].)[89ab].)*$'\n";
 
-static bool
-is_over(const HaRestore *restore, HaUs began_us, HaFault *fault)
+bool
+ha_restore_is_over(const HaRestore *restore, HaUs began_us, HaFault *fault)
 {
 	if (ha_process_interrupted())
 		return !ha_fault(fault, NULL, "interrupted");
@@ -89,7 +89,7 @@ ha_restore_await(const HaRestore *restore, HaTask *task, HaUs began_us, HaFault 
 {
 	while (ha_task_runs(task, TURN_US))
 	{
-		if (is_over(restore, began_us, fault))
+		if (ha_restore_is_over(restore, began_us, fault))
 		{
 			ha_task_stop(task, SIGQUIT, GRACE_US);
 			return false;
@@ -228,7 +228,7 @@ start(HaRestore *restore, HaUs began_us, HaFault *fault)
 		ha_pgdata_postmaster(restore->data.text, &postmaster);
 		if (strcmp(postmaster.status, "ready") == 0)
 			return true;
-		if (is_over(restore, began_us, fault))
+		if (ha_restore_is_over(restore, began_us, fault))
 		{
 			ha_task_stop(&restore->server, SIGQUIT, GRACE_US);
 			return false;
@@ -266,7 +266,7 @@ ha_restore_recover(HaRestore *restore, HaFault *fault)
 	json_decref(cluster);
 	ok = write_settings(restore, fault) && start(restore, began_us, fault) &&
 		kill(restore->server.child.pid, SIGINT) == 0 && ha_restore_await(restore, &restore->server, began_us, fault) &&
-		ha_task_succeeded(&restore->server, fault) && sync_files(restore, began_us, fault);
+		ha_task_succeeded(&restore->server, fault) && (restore->is_thrown_away || sync_files(restore, began_us, fault));
 
 	restore->recover_us = ha_clock_now().mono_us - began_us;
 	return ok;
@@ -285,9 +285,9 @@ run_alone(const HaRestore *restore, const char *statements, bool is_durable, HaP
 	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
 	HaPath program = ha_path("%s/postgres", restore->plan->catalog->repository->programs);
 	const char *flush = is_durable ? "fsync=on" : "fsync=off";
-	const char *const argv[] =
-		{program.text, "--single", "-D", work.text, "-c", "exit_on_error=on", "-c", flush, "-c",
-		 "default_transaction_read_only=off", HA_LOGIN_DATABASE, NULL};
+	const char *const argv[] = {program.text,		"--single", "-D",  work.text, "-c",
+								"exit_on_error=on", "-c",		flush, "-c",	  "default_transaction_read_only=off",
+								HA_LOGIN_DATABASE,	NULL};
 	HaCell cell = ha_restore_cell(restore);
 	HaProcessJob job = {.argv = argv,
 						.input = statements,

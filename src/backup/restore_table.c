@@ -19,11 +19,16 @@
 static const char find_by_name[] =
 	"SELECT COALESCE(pg_catalog.to_regclass(:'table')::pg_catalog.oid, '0') AS id \\gset\n";
 
+static const char catalog_files[] = "SELECT relfilenode FROM pg_class WHERE oid < 16384 AND relfilenode >= 16384";
+
 static const char similar[] = "SELECT format('%s.%I', relnamespace::regnamespace, relname) FROM pg_class"
 							  " WHERE relkind IN ('r', 'p') AND strpos(lower(:'table'), lower(relname)) > 0";
 
 static const char table_cascade_sql[] = {
 #embed "build/embedded/backup/scripts/table_cascade.sql"
+	, '\0'};
+static const char table_files_sql[] = {
+#embed "build/embedded/backup/scripts/table_files.sql"
 	, '\0'};
 static const char table_find_sql[] = {
 #embed "build/embedded/backup/scripts/table_find.sql"
@@ -31,6 +36,46 @@ static const char table_find_sql[] = {
 static const char table_print_sql[] = {
 #embed "build/embedded/backup/scripts/table_print.sql"
 	, '\0'};
+
+/* The script prints the numbers of files. */
+static bool
+has_files(HaRestore *restore, const char *database, const char *script, HaFault *fault)
+{
+	char *numbers = ha_restore_ask(restore, &(HaQuestion){.database = database, .by_reader = true, .script = script},
+								   fault);
+
+	if (numbers == NULL)
+		return false;
+	ha_subset_want_lines(restore->subset, numbers);
+	free(numbers);
+	return !restore->subset->is_short || ha_fault(fault, NULL, "a file was left out");
+}
+
+/* The holes are still there for this question, because the planner reads catalogs that the answer does not need. */
+static bool
+has_catalogs(HaRestore *restore, const char *all, HaFault *fault)
+{
+	if (restore->subset == NULL)
+		return true;
+	for (const char *database = all; database[0] != '\0'; database += strlen(database) + 1)
+	{
+		if (!has_files(restore, database, catalog_files, fault))
+			return false;
+	}
+	restore->subset->is_enough = ha_restore_remove_holes(restore, fault);
+	return restore->subset->is_enough;
+}
+
+static bool
+has_table(HaRestore *restore, const char *database, const char *oid, HaFault *fault)
+{
+	if (restore->subset == NULL)
+		return true;
+	restore->subset->is_enough = has_files(restore, database,
+										   ha_path("\\set id %lu\n%s", strtoul(oid, NULL, 10), table_files_sql).text,
+										   fault);
+	return restore->subset->is_enough;
+}
 
 static void
 find_similar(HaRestore *restore, const char *table, const char *all, HaPath *list)
@@ -158,7 +203,7 @@ ha_restore_print_table(HaRestore *restore, const char *table, const char *databa
 	char kind[ANSWER_SIZE] = "";
 	char *all = NULL;
 	bool ok = ha_restore_open(restore, fault) && (all = list_candidates(restore, database, drop, fault)) != NULL &&
-		find_database(restore, &question, all, kind, fault);
+		has_catalogs(restore, all, fault) && find_database(restore, &question, all, kind, fault);
 
 	if (ok && (strchr("rp", kind[0]) == NULL || kind[1] != 'p'))
 		ok = ha_fault(fault, "specify a logged table, or a single logged partition, with --table",
@@ -167,7 +212,7 @@ ha_restore_print_table(HaRestore *restore, const char *table, const char *databa
 						  "rows" :
 						  "the relation specified with --table is not a permanent table");
 	question.script = table_print_sql;
-	ok = ok &&
+	ok = ok && has_table(restore, question.database, kind + 3, fault) &&
 		(drop != NULL ? print_dropped(restore, question.database, *drop, kind + 3, fault) :
 						ha_restore_client(restore, &question, STDOUT_FILENO, fault));
 	if (ok && drop == NULL)

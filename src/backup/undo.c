@@ -2,6 +2,7 @@
  * undo.c: see undo.h.
  */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "backup/drop_search.h"
@@ -11,6 +12,7 @@
 #include "rows/export.h"
 #include "status/command_output.h"
 
+#define NEEDS_BYTES_MAX ((size_t) 64 << 20)
 #define SEE_COMMITS "take the position from the last column of pg_haops backups --commits TIME"
 
 /* One reading of the WAL, from the start of a backup to the end of the range. */
@@ -86,6 +88,12 @@ check_commit(Search *search, const HaWalRecord *record, HaCommitMatch match)
 	return check_one_table(search);
 }
 
+static void
+want_file(void *subset, uint32_t number)
+{
+	ha_subset_want(subset, number);
+}
+
 /* The part of a transaction that lies before the reading may have changed the table that is asked for. */
 static bool
 take_commit(Search *search, const HaWalRecord *record)
@@ -107,6 +115,7 @@ take_commit(Search *search, const HaWalRecord *record)
 	if (tally->change_count == 0)
 		return true;
 	ha_changes_add_commit(&undo->changes, record);
+	ha_commit_tally_list_files(tally, want_file, undo->subset);
 	if (undo->first_change == 0 || tally->first_lsn < undo->first_change)
 		undo->first_change = tally->first_lsn;
 	search->change_count += tally->change_count;
@@ -247,14 +256,35 @@ name_of(const HaChanges *changes)
 				   first->wall_us);
 }
 
+/* The holes are gone, so an export that has finished has read none of them. */
+static void
+judge_subset(HaSubset *subset, const HaExport *export)
+{
+	glob_t lists = {0};
+
+	subset->is_enough = ha_export_is_finished(export);
+	(void) ha_files_glob(export->work.text, "*.needs", 0, &lists);
+	for (size_t i = 0; !subset->is_enough && i < lists.gl_pathc; i++)
+	{
+		char *numbers = ha_files_read(lists.gl_pathv[i], NEEDS_BYTES_MAX, NULL);
+
+		if (numbers != NULL)
+			ha_subset_want_lines(subset, numbers);
+		free(numbers);
+	}
+	globfree(&lists);
+}
+
 static bool
 export_and_print(HaUndo *undo, HaExport *export, const HaCatalog *catalog, HaFault *fault)
 {
 	if (mkdir(export->work.text, 0700) != 0)
 		return ha_file_fault(fault, HA_FILE_CREATE_DIRECTORY, export->work.text);
 	if (!ha_changes_write(&undo->changes, export->work.text, read_changes, &(Reading){undo, catalog}, fault) ||
-		!ha_export_run(export, fault) || !ha_export_check_undo(export, fault) ||
-		!ha_export_print(export, stdout, ha_command_teller(), fault))
+		!ha_export_run(export, fault))
+		return false;
+	judge_subset(undo->subset, export);
+	if (!ha_export_check_undo(export, fault) || !ha_export_print(export, stdout, ha_command_teller(), fault))
 		return false;
 	if (export->table_count == 0)
 		return ha_fault(fault, NULL, "no rows were changed there that can be put back");
@@ -285,7 +315,7 @@ ha_undo_print(HaUndo *undo, const HaRestore *restore, HaFault *fault)
 	bool ok;
 
 	(void) ha_files_empty(ha_path("%s/pg_twophase", restore->data.text).text, HA_FILE_WARN);
-	ok = export_and_print(undo, &export, catalog, fault);
+	ok = ha_restore_remove_holes(restore, fault) && export_and_print(undo, &export, catalog, fault);
 	fault->lasting = false;
 	return ok;
 }

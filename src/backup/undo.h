@@ -12,12 +12,13 @@
 #include "backup/restore.h"
 #include "rows/changes.h"
 
-/* This starts as zeros, apart from the range and the filter. */
+/* This starts as zeros, apart from the range, the filter and the subset. */
 typedef struct HaUndo
 {
 	HaLsn first;
 	HaLsn last;
 	HaCommitFilter filter;
+	HaSubset *subset; /* This is told of the changed files. */
 
 	/* ha_undo_find() sets these. */
 	HaChanges changes;

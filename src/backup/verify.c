@@ -13,16 +13,45 @@
 #include "common/pure/checksum.h"
 #include "common/pure/foreign_message.h"
 
+#define OWN_ARGUMENTS 4
 #define AUTO_CONF_LINE "{ \"Path\": \"postgresql.auto.conf\","
+
+/* `argv` has room for the program and its options at its start, and ends with NULL. */
+static void
+begin(const HaRepository *repository, const char *folder, const char **argv, HaTask *task)
+{
+	HaPath path = ha_repository_path(repository, "base/%s", folder);
+	const char *const own[OWN_ARGUMENTS] = {"pg_verifybackup", "--exit-on-error", "--no-parse-wal", path.text};
+
+	memcpy(argv, own, sizeof(own));
+	ha_task_begin(task, repository->programs,
+				  &(HaProcessJob){.argv = argv, .cell = ha_cell_possible() ? &(HaCell){0} : NULL}, -1);
+}
 
 void
 ha_verify_begin(const HaRepository *repository, const char *folder, HaTask *task)
 {
-	HaPath path = ha_repository_path(repository, "base/%s", folder);
-	const char *const argv[] = {"pg_verifybackup", "--exit-on-error", "--no-parse-wal", path.text, NULL};
+	begin(repository, folder, (const char * [OWN_ARGUMENTS + 1]){0}, task);
+}
 
-	ha_task_begin(task, repository->programs,
-				  &(HaProcessJob){.argv = argv, .cell = ha_cell_possible() ? &(HaCell){0} : NULL}, -1);
+bool
+ha_verify_begin_without(const HaRepository *repository, const char *folder, json_t *paths, HaTask *task, HaFault *fault)
+{
+	const char **argv = calloc(OWN_ARGUMENTS + 2 * json_object_size(paths) + 1, sizeof(char *));
+	size_t used = OWN_ARGUMENTS;
+	const char *path;
+	json_t *unused;
+
+	if (argv == NULL)
+		return ha_fault(fault, NULL, "out of memory");
+	json_object_foreach(paths, path, unused)
+	{
+		argv[used++] = "-i";
+		argv[used++] = path;
+	}
+	begin(repository, folder, argv, task);
+	free((void *) argv);
+	return true;
 }
 
 static bool

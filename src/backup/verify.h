@@ -13,6 +13,10 @@
 /* Of base/FOLDER, beside the caller. */
 extern void ha_verify_begin(const HaRepository *repository, const char *folder, HaTask *task);
 
+/* The keys of `paths` are files that it does not check. */
+[[nodiscard]] extern bool ha_verify_begin_without(const HaRepository *repository, const char *folder, json_t *paths,
+												  HaTask *task, HaFault *fault);
+
 /* Waits for it, and compares the system identifier. A lasting fault names what is damaged; any other says nothing. */
 extern bool ha_verify_end(const HaRepository *repository, const char *folder, HaTask *task, HaFault *fault);
 

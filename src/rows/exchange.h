@@ -6,6 +6,7 @@
  *	wal			a link to the directory with the WAL files
  *	loaded		an empty file, by which the library shows that it knows this format
  *	OID.wanted	an empty file for each database; the worker removes it when it begins that database
+ *	OID.needs	the numbers of the files that the worker reads there, one on each line
  *	OID.sql		the changed rows of that database, for the loader in scripts/
  *	OID.summary	an HaRowsSummary, which is written last
  *	OID.error	the message of the error that has ended the worker instead

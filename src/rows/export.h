@@ -42,6 +42,9 @@ typedef struct HaExport
 /* Runs the server until the worker has been in every database. The data directory ends as a stopped standby. */
 extern bool ha_export_run(const HaExport *export, HaFault *fault);
 
+/* Tells whether the worker has finished in every database. */
+extern bool ha_export_is_finished(const HaExport *export);
+
 /* After the run of an undo: fails if a commit cannot be reversed as a whole, or if a database has failed. */
 [[nodiscard]] extern bool ha_export_check_undo(const HaExport *export, HaFault *fault);
 

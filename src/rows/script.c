@@ -135,6 +135,19 @@ way_around(HaObstacle obstacle, HaLsn position)
 }
 
 bool
+ha_export_is_finished(const HaExport *export)
+{
+	HaRowsSummary summary;
+
+	for (size_t i = 0; i < export->changes->databases.count; i++)
+	{
+		if (!read_summary(export, i, &summary))
+			return false;
+	}
+	return true;
+}
+
+bool
 ha_export_check_undo(const HaExport *export, HaFault *fault)
 {
 	HaRowsSummary summary = {0};

@@ -15,6 +15,7 @@
 #include "catalog/pg_type.h"
 #include "executor/spi.h"
 #include "rows/server/columns.h"
+#include "rows/server/needs.h"
 #include "rows/server/summary.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
@@ -258,6 +259,7 @@ write_section(const HaWork *work, Oid table, FILE *out)
 
 	if (get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE)
 		partitions = find_all_inheritors(table, NoLock, NULL);
+	ha_needs_note_tables(work, partitions);
 	write_sequences(&columns, out);
 	ha_columns_write_head(&columns, false, out);
 	foreach (cell, partitions)

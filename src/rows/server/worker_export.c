@@ -22,6 +22,7 @@
 #include "rows/server/lineage.h"
 #include "rows/server/long_values.h"
 #include "rows/server/lost_commits.h"
+#include "rows/server/needs.h"
 #include "rows/server/overwrites.h"
 #include "rows/server/summary.h"
 #include "rows/server/table_section.h"
@@ -135,7 +136,9 @@ export_database(void)
 	work.change = map_file("changes", sizeof(HaChange), &work.change_count);
 	work.commit = map_file("commits", sizeof(HaCommit), &work.commit_count);
 	work.state = palloc_extended(work.commit_count * sizeof(HaCommitState), MCXT_ALLOC_HUGE | MCXT_ALLOC_ZERO);
+	ha_needs_note_catalogs(&work);
 	ha_changed_files_sort(&work);
+	ha_needs_note_changed_files(&work);
 	find_versions(&work);
 	ha_definitions_judge(&work);
 	ha_changed_files_judge(&work);

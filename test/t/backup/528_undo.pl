@@ -95,6 +95,9 @@ ALTER TABLE shop.customers ENABLE ALWAYS TRIGGER stamp, ENABLE ROW LEVEL SECURIT
 SELECT pg_current_wal_insert_lsn();
 SQL
 in_shop("BEGIN; INSERT INTO shop.cache VALUES (2); PREPARE TRANSACTION 'old'; CHECKPOINT");
+
+# With this table, each restore below leaves a file out.
+$backup->sql(q{CREATE TABLE ballast WITH (fillfactor = 10) AS SELECT repeat('x', 500) FROM generate_series(1, 9000)});
 my $too_old = in_shop('SELECT transaction FROM pg_prepared_xacts');
 $backup->start('--drill-every', 'never');
 $backup->until_good(1);
@@ -121,7 +124,7 @@ in_shop(<<'SQL');
 UPDATE shop.customers SET points = 9 WHERE id = 1; UPDATE shop.customers SET email = 'later' WHERE id = 2;
 DELETE FROM shop.customers WHERE id = 3; INSERT INTO shop.customers (email) VALUES (E'4@商店\t"\\.');
 SQL
-export($xid);
+like(export($xid), qr/leaving out \d+ MB(?!.*whole server)/s, 'an undo restores only the files that it needs');
 my $later = dump_of();
 like(psql(HaBackup::read_file($file) =~ s/^BEGIN ISOLATION/SET ROLE app; BEGIN ISOLATION/mr),
 	qr/only a superuser/, 'another user cannot load the file');
