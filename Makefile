@@ -11,7 +11,7 @@
 
 # The folders of src. Each may use those before it (docs/internals/architecture.md).
 DOMAINS = common consensus peer pgtools status member manager runtime fence replication settings migration activity \
-	jobs web rows rejoin etcd pooler cluster operate setup doctor notify inspect backup alerts repair report \
+	jobs prewarm web rows rejoin etcd pooler cluster operate setup doctor notify inspect backup alerts repair report \
 	bench upgrade extension cli
 
 units = $(sort $(patsubst src/%.c,%,$(wildcard $(1:%=src/%/*.c) $(1:%=src/%/*/*.c))))

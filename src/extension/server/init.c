@@ -36,6 +36,7 @@
 #include "migration/server/lock_guard.h"
 #include "migration/server/shmem.h"
 #include "notify/server/shmem.h"
+#include "prewarm/server/prewarm.h"
 #include "rejoin/server/shmem.h"
 #include "repair/server/repack.h"
 #include "repair/server/shmem.h"
@@ -140,6 +141,7 @@ define_settings(void)
 	ha_cascade_define();
 	ha_lock_guard_define();
 	ha_repack_define();
+	ha_prewarm_define();
 	ha_web_define();
 	ha_relay_define();
 	ha_agent_process_define();

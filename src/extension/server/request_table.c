@@ -14,6 +14,7 @@
 #include "notify/server/channel_admin.h"
 #include "pgtools/login.h"
 #include "pgtools/schema.h"
+#include "prewarm/server/hot_blocks.h"
 #include "runtime/server/hook.h"
 #include "runtime/server/process_kind.h"
 #include "settings/server/auth_files.h"
@@ -69,6 +70,7 @@ static const Request requests[] = {
 	{"pg_haops.shown_failing_hook", ANY_ROLE, ha_guc_hooks_failing},
 	{"pg_haops.shown_recovery", ANY_ROLE, ha_protection_recovered_timeline},
 	{"pg_haops.shown_channels", MEMBERS, ha_channel_admin_states},
+	{HA_HOT_BLOCKS_REQUEST, MEMBERS, ha_hot_blocks_answer},
 	{HA_CHANNEL_REPLY, MEMBERS_AND_SUPERUSERS, ha_channel_admin_reply, .statement = HA_CHANNEL_REPLY_SQL,
 	 .refusal = "must be superuser to manage channels"},
 	{"pg_haops_try", MEMBERS, .carry_out = ha_ledger_try},
@@ -122,7 +124,7 @@ answer(const Request *request)
 
 /* A show hook is not told its setting, so each row of a question needs a function of its own. */
 #define QUESTION_ROWS(X) \
-	X(0) X(1) X(2) X(3) X(4) X(5) X(6) X(7) X(8) X(9) X(10) X(11) X(12) X(13) X(14) X(15) X(16) X(17)
+	X(0) X(1) X(2) X(3) X(4) X(5) X(6) X(7) X(8) X(9) X(10) X(11) X(12) X(13) X(14) X(15) X(16) X(17) X(18)
 #define DEFINE_SHOW_HOOK(row) \
 	static const char *show_##row(void) \
 	{ \

@@ -33,10 +33,10 @@ const char *
 ha_job_task(HaJobClient client)
 {
 	static const char *const name[HA_JOB_CLIENT_COUNT + 1] = {
-		[HA_JOB_NAMES] = "names",		 [HA_JOB_RULES] = "rules",		   [HA_JOB_PLANS] = "plans",
-		[HA_JOB_METRICS] = "metrics",	 [HA_JOB_SIZES] = "sizes",		   [HA_JOB_DUTIES] = "samples",
-		[HA_JOB_UPKEEP] = "upkeep",		 [HA_JOB_STATISTICS] = "counters", [HA_JOB_RUNS] = "runs",
-		[HA_JOB_CLIENT_COUNT] = "login",
+		[HA_JOB_NAMES] = "names",	  [HA_JOB_RULES] = "rules",			[HA_JOB_PLANS] = "plans",
+		[HA_JOB_METRICS] = "metrics", [HA_JOB_SIZES] = "sizes",			[HA_JOB_DUTIES] = "samples",
+		[HA_JOB_UPKEEP] = "upkeep",	  [HA_JOB_STATISTICS] = "counters", [HA_JOB_RUNS] = "runs",
+		[HA_JOB_PREWARM] = "prewarm", [HA_JOB_CLIENT_COUNT] = "login",
 	};
 
 	return name[client];

@@ -22,6 +22,7 @@ typedef enum HaJobClient
 	HA_JOB_DUTIES,
 	HA_JOB_UPKEEP,
 	HA_JOB_STATISTICS,
+	HA_JOB_PREWARM,
 	HA_JOB_CLIENT_COUNT
 } HaJobClient;
 

@@ -513,6 +513,22 @@ ha_setting(const char *name)
 #define DropRelationsAllBuffers DropRelFileNodesAllBuffers
 #endif
 
+/* These are the fields of a BufferTag, and the state of a BufferDesc. */
+#if PG_VERSION_NUM >= 160000
+#define HA_TAG_DATABASE(tag) ((tag).dbOid)
+#define HA_TAG_TABLESPACE(tag) ((tag).spcOid)
+#define HA_TAG_FILE(tag) ((tag).relNumber)
+#else
+#define HA_TAG_DATABASE(tag) ((tag).rnode.dbNode)
+#define HA_TAG_TABLESPACE(tag) ((tag).rnode.spcNode)
+#define HA_TAG_FILE(tag) ((tag).rnode.relNode)
+#endif
+#if PG_VERSION_NUM >= 190000
+#define ha_buffer_state(about) pg_atomic_read_u64(&(about)->state)
+#else
+#define ha_buffer_state(about) pg_atomic_read_u32(&(about)->state)
+#endif
+
 /* pg_hba.conf or pg_ident.conf as lines of words, with all that it includes. False with errno. */
 typedef struct HaAuthFile
 {

@@ -16,6 +16,7 @@
 	X(CHANNEL_SCAN, 5000)	 /* the directory of channels */ \
 	X(LOGIN_CHECK, 60000)	 /* would this standby admit the leader's clients? */ \
 	X(TIMELINE_CHECK, 60000) /* has a copy archived the next timeline? */ \
+	X(PREWARM, 60000)		 /* has the leader's cache changed? */ \
 	X(UPKEEP, 3600000)		 /* the page's tables and findings */ \
 	X(JOB_REST, 400000)		 /* a kind of job rests so long for each second on the processor */ \
 	X(WORKER_LACK, 60000)	 /* after this, a lack of background workers is reported */ \

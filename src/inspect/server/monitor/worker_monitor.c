@@ -9,6 +9,7 @@
 #include "fence/server/relaxed.h"
 #include "inspect/server/history/recorder.h"
 #include "jobs/server/scheduler.h"
+#include "prewarm/server/prewarm.h"
 #include "replication/server/archive.h"
 #include "replication/server/lagring.h"
 #include "runtime/server/guc_monitor.h"
@@ -46,6 +47,8 @@ look_after_server(void)
 	ha_relaxed_look_at_defaults();
 	ha_copy_watch();
 	ha_archive_look();
+	if (ha_guc_monitor)
+		ha_prewarm_turn();
 	/* A session in any other database would be in the way when that one is dropped. */
 	ha_monitor_keep_sessions(!RecoveryInProgress() && database != NULL && strcmp(database, ha_guc_database) == 0);
 	ha_recorder_maintain(database);

@@ -1,0 +1,87 @@
+#
+# prewarm.pl: what bench/prewarm measures. Two nodes hand over to each other, with and without the setting in turns.
+#
+use strict;
+use warnings;
+use Getopt::Long;
+use HaOps;
+use JSON::PP;
+
+my $SECONDS = 5;
+my $SETTLE_S = 60;    # This is the time between the standby's start and the failover, for both settings.
+my $MB_FOR_SCALE = 20;
+
+my ($scale, $rounds, $json) = (100, 1);
+GetOptions('scale=i' => \$scale, 'rounds=i' => \$rounds, json => \$json) or exit 2;
+my $cluster = HaOps->new(nodes => 2, witnesses => 1,
+	options => 'shared_buffers = ' . $MB_FOR_SCALE * $scale . "MB\nmax_wal_size = 4GB\n");
+my ($leader, $standby) = qw(n1 n2);
+my %shares;
+
+sub median { my @sorted = sort { $a <=> $b } @_; return ($sorted[ $#sorted / 2 ] + $sorted[ @sorted / 2 ]) / 2 }
+
+sub pgbench
+{
+	return $cluster->run_ok('pgbench', '-h', $cluster->dir, '-p', $cluster->node($leader)->{port}, @_, 'postgres');
+}
+
+sub read_rate { return (pgbench(qw(-n -S -M prepared -c 4 -T), @_) =~ /^tps = ([\d.]+)/m)[0] }
+
+# Both nodes share the machine's page cache, which a standby of its own would not have filled.
+sub start_cold
+{
+	my ($setting) = @_;
+
+	$cluster->sql($standby, "ALTER SYSTEM SET pg_haops.prewarm = $setting");
+	$cluster->stop($standby);
+	$cluster->run_ok('sync');
+	$cluster->run_ok('find', $cluster->data($standby) . '/base',
+		qw(-type f -size +1M -exec dd if={} iflag=nocache count=0 status=none ;));
+	$cluster->start($standby);
+	$cluster->until_streaming($standby, $leader);
+	return;
+}
+
+sub hand_over
+{
+	my ($fault) = @_;
+
+	if ($fault eq 'switchover')
+	{
+		$cluster->run_ok(qw(pg_haops switchover --data), $cluster->data($leader));
+	}
+	else
+	{
+		$cluster->power_off($leader);
+	}
+	($leader, $standby) = ($standby, $leader);
+	$cluster->until_writable($leader);
+	return;
+}
+
+sub measure
+{
+	my ($fault, $setting) = @_;
+
+	$cluster->sql($leader, q{SELECT pg_prewarm('pgbench_accounts'), pg_prewarm('pgbench_accounts_pkey')});
+	start_cold($setting);
+	read_rate($SETTLE_S, '-R', 200);
+	my $warm = read_rate($SECONDS);
+	hand_over($fault);
+	push @{ $shares{"${fault}_$setting"} }, read_rate($SECONDS) / $warm;
+	printf STDERR "%s, prewarm %s: %.2f of %.0f reads a second\n", $fault, $setting, $shares{"${fault}_$setting"}[-1],
+	  $warm;
+	$cluster->start($standby) if $fault eq 'kill';
+	$cluster->until_streaming($standby, $leader);
+	return;
+}
+
+pgbench(qw(-i -q -I dtGvp -s), $scale);
+$cluster->sql($leader, $_) for 'CREATE EXTENSION pg_prewarm', 'CHECKPOINT';
+$cluster->until_replayed($leader, $standby);
+for my $fault ((qw(switchover kill)) x $rounds)
+{
+	measure($fault, $_) for qw(off on);
+}
+my %result = map { ("${_}_ratio" => 0 + sprintf('%.2f', median(@{ $shares{$_} }))) } keys %shares;
+print $json ? JSON::PP->new->canonical->encode(\%result) . "\n" : map { "$_ $result{$_}\n" } sort keys %result;

@@ -1,0 +1,61 @@
+# A standby that can lead gets the blocks that the leader's clients read, but not at the cost of its own readers.
+use strict;
+use warnings;
+use Test::More;
+use HaOps;
+
+HaOps::shorten(PREWARM => 1000, DATABASE_SCAN => 500);
+my $cluster = HaOps->new(nodes => 3, options => "shared_buffers = 32MB\nautovacuum = off\n");
+
+sub on { return $cluster->session($_[0], dbname => 'shop') }
+
+$cluster->run_ok(qw(pg_haops priority n3 0 --data), $cluster->data('n1'));
+$cluster->sql('n1', 'CREATE DATABASE shop');
+my $leader = on('n1');
+
+# Each row fills a page. Replay writes the last table through the standbys' whole cache, and the leader through a ring.
+$leader->do('CREATE EXTENSION pg_buffercache; CREATE EXTENSION pg_prewarm');
+for ([ hot => 2000 ], [ own => 2000 ], [ later => 3500 ], [ written => 6000 ])
+{
+	$leader->do("CREATE TABLE $_->[0] WITH (fillfactor = 10) AS
+		SELECT repeat('x', 500) AS note FROM generate_series(1, $_->[1])");
+}
+$cluster->until_replayed('n1', qw(n2 n3));
+my %standby = map { $_ => on($_) } qw(n2 n3);
+
+sub cached
+{
+	my ($name, $table) = @_;
+
+	return $standby{$name}->do("SELECT count(*) FROM pg_buffercache WHERE relforknumber = 0
+		AND relfilenode = pg_relation_filenode('$table')");
+}
+
+sub read_often { return $_[0]->do("SELECT pg_prewarm('$_[1]') FROM generate_series(1, 5)") }
+
+read_often($leader, 'hot');
+$leader->do('SELECT pg_stat_force_next_flush()');
+ok($cluster->until_true(sub { cached('n2', 'hot') > 1900 }, 'n2 is warm'), "a standby follows the leader's cache");
+cmp_ok(cached('n3', 'hot'), '<', 100, 'but not one that never leads');
+is($standby{n2}->do(q{SELECT heap_blks_read FROM pg_statio_user_tables WHERE relname = 'hot'}), 0,
+	"its reads are not counted as the application's");
+is($leader->do(q{SET haops_prewarm.part = 0; SHOW pg_haops.shown_blocks}), '', 'only members get the list');
+
+# The standby sees the reader's active time before the leader's cache changes.
+my $reader = on('n2');
+for (1 .. 4)
+{
+	read_often($reader, 'own');
+	$reader->do('SELECT pg_sleep(1), pg_stat_force_next_flush()');
+}
+read_often($leader, 'later');
+$leader->do('SELECT pg_stat_force_next_flush()');
+$cluster->until_true(sub { read_often($reader, 'own'); cached('n2', 'later') > 1000 }, 'n2 has used its idle buffers');
+cmp_ok(cached('n2', 'later'), '<', 2200, 'beside readers it takes only idle buffers');
+cmp_ok(cached('n2', 'own'), '>', 1900, 'and leaves them theirs');
+
+$leader->do('TRUNCATE later; DROP TABLE hot; INSERT INTO later VALUES (1)');
+$cluster->until_replayed('n1', 'n2');
+is($reader->do('SELECT count(*) FROM later'), 1, 'replay goes on through tables that were being loaded');
+
+done_testing();
