@@ -85,7 +85,7 @@ run_transaction(const HaBlock *block, int left)
 void
 ha_prewarm_job(StringInfo request, StringInfo reply)
 {
-	const HaBlock *block = (const HaBlock *) (const void *) request->data;
+	const HaBlock *block = memcpy(palloc(request->len), request->data, request->len);
 	int count = request->len / (int) sizeof(HaBlock);
 	HaUs until_us = ha_clock_boot_us() + JOB_US;
 	int done = 0;

@@ -72,6 +72,7 @@ sub fill
 	return;
 }
 
+# Restores that need two attempts come first, because more WAL makes a whole restore the faster way for them.
 sub check_restores
 {
 	my %before = map { $_ => digest($_) } qw(orders letters events);
@@ -84,6 +85,10 @@ sub check_restores
 	$said = ($backup->run('restore', @stanza, qw(--to latest --table order)))[2];
 	is_partial(1, 'a wrong name does not cost a whole restore');
 
+	restore('shop', '--undo', mistake('ALTER TABLE events DROP note'));
+	is_partial(2, 'a dropped column needs only its partitions');
+	is(digest('events'), $before{events}, 'and has its values again');
+
 	in_database('shop', $_) for 'DELETE FROM ballast WHERE id % 1000 = 0 OR id > 35000', 'VACUUM (TRUNCATE) ballast';
 	restore('shop', '--undo', mistake(q{UPDATE orders SET note = 'wrong' WHERE id % 40 = 0}));
 	is_partial(1, 'an undo leaves the other tables out, although replay changes them');
@@ -92,10 +97,6 @@ sub check_restores
 	restore('shop', '--undo', mistake('UPDATE letters SET id = -id'));
 	is_partial(2, 'long values that the WAL does not name are fetched when they are missed');
 	is(digest('letters'), $before{letters}, 'and are whole');
-
-	restore('shop', '--undo', mistake('ALTER TABLE events DROP note'));
-	is_partial(2, 'so are the partitions of a dropped column');
-	is(digest('events'), $before{events}, 'which has its values again');
 
 	mistake('DROP TABLE orders');
 	restore('shop', qw(--table orders --before-drop));
