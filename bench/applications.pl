@@ -151,7 +151,7 @@ my @incidents = grep { $_->{name} =~ ($option{only} // '.') } (
 		names => { statement => qr/FROM "?custom_values.* IN \(/, DDL => qr/DROP INDEX "custom_values_customized"/,
 			fix => qr/CREATE INDEX .* ON public.custom_values/ } },
 	{ name => 'slow flush', prepare => \&flush, names => { cause => qr/commits wait for WAL/, disk => qr/pg_wal/ } },
-	{ name => 'migration behind dump', prepare => \&migration_behind_dump,
+	{ name => 'migration behind dump', prepare => \&migration_behind_dump, fixed_after_s => 40,
 		names => { dump => qr/pg_dump/, migration => qr/ALTER TABLE "issues"/, fix => qr/pg_cancel_backend/ } },
 	{ name => 'more calls', prepare => \&calls,
 		names => { cause => qr/called much more often/, statement => qr/SELECT SUM.*estimated_hours/ } },
@@ -195,11 +195,14 @@ sub run
 	my $earlier = () = $shop->{receiver}->taken('feishu');
 	$stage->();
 	my $began = time;
-	Shop::pause_until($began + WATCH_S);
 	my $of_incident = sub {
 		grep { $_->{at} > $began - 1 && $_->{at} < $began + WATCH_S && $_->{kind} ne 'resolved' && !$_->{place} } @_;
 	};
+
+	# An incident that would end by itself is repaired before that.
+	Shop::pause_until($began + ($incident->{fixed_after_s} // WATCH_S));
 	my $repair = $shop->fix($of_incident->($shop->cards));
+	Shop::pause_until($began + WATCH_S);
 	my @all = $shop->cards;
 	my @cards = $of_incident->(@all);
 	my $verdict = @cards && $cards[0]{at} > $began + LIMIT_S ? 'LATE' : Shop::verdict($incident, @cards);
