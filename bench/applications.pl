@@ -163,7 +163,7 @@ my @incidents = grep { $_->{name} =~ ($option{only} // '.') } (
 	{ name => 'parameter', prepare => \&parameter,
 		names => { statement => qr/FROM "?issues/,
 			cause => qr/watched call .* on public.issues.* filters them by .*assigned_to_id/ } },
-	{ name => 'bloated queue', prepare => \&bloated_queue,
+	{ name => 'bloated queue', prepare => \&bloated_queue, fixed_after_s => 270,
 		names => { cause => qr/pgboss.\S+ has \d+ dead rows/, session => qr/application month-end/ } },
 	{ name => 'timeouts', prepare => \&timeouts, redmine => ['PGOPTIONS=-c statement_timeout=100'],
 		names => { statement => qr/FROM "?journals/, DDL => qr/DROP INDEX "\w*journalized_id"/,

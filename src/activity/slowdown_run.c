@@ -135,7 +135,7 @@ say_details(const HaActivityRow *run, HaCause *cause)
 		ha_say(cause, "Read fewer rows, or set work_mem to up to %1 MB for this statement.",
 			   "请减少读取的行数，或为该语句设置最多 %1 MB 的 work_mem。",
 			   HA_WITH(ha_word_number(ceil(MEMORY_FACTOR * spilled_mb)).text));
-	else if (cause->finding == HA_FOUND_MANY_ROWS && spilled_mb > 0)
+	else if (cause->finding == HA_FOUND_MANY_ROWS && spilled_mb >= 1)
 		ha_say(cause, "It writes %1 MB of temporary files for them.", "为此写入了 %1 MB 临时文件。",
 			   HA_WITH(ha_word_number(spilled_mb).text));
 	else if (cause->finding == HA_FOUND_FILTER && cause->remedy[0] == '\0' && run->label[HA_RUN_COMPUTED][0] != '\0')

@@ -231,6 +231,22 @@ ha_run_is_stale(const HaStep *scan, double rows)
 
 /* ---- The rules ---- */
 
+/* The rows of one step can drive several nested loops above it, up to `top`. Each adds the time of its inner side. */
+static int64_t
+driven_loops_ns(const HaRunPlan *plan, const HaStep *driver, const HaStep *top)
+{
+	int64_t ns = 0;
+
+	for (const HaStep *below = driver; below != top; below = parent_of(plan, below))
+	{
+		const HaStep *loop = parent_of(plan, below);
+
+		if (loop->kind == HA_STEP_NESTED_LOOP && below == child_of(plan, loop, 0) && is_underestimated(below))
+			ns += loop->total_ns - below->total_ns;
+	}
+	return ns;
+}
+
 /* A nested loop is chosen for few outer rows. The scan that is furthest off is the one to blame. */
 static int64_t
 find_wrong_estimate(const HaWatchedRun *, const HaStep *step, HaRunFinding *finding)
@@ -253,7 +269,7 @@ find_wrong_estimate(const HaWatchedRun *, const HaStep *step, HaRunFinding *find
 	finding->step = worst;
 	finding->rows = worst->rows;
 	finding->other_rows = worst->estimated_rows;
-	return step->total_ns - outer->total_ns;
+	return driven_loops_ns(plan, worst, step);
 }
 
 /* OFFSET is the cause only if no step below has read far more rows than it has skipped. */

@@ -107,6 +107,20 @@ a_wrong_estimate_explains_the_inner_scan(void **)
 }
 
 static void
+the_loops_that_one_wrong_estimate_drives_add_up(void **)
+{
+	HaStep steps[] = {{HA_STEP_NESTED_LOOP, .rows = 1e5, .estimated_rows = 1, .total_ns = 1000 * MS},
+					  {HA_STEP_NESTED_LOOP, .parent = 0, .rows = 1e5, .estimated_rows = 1, .total_ns = 550 * MS},
+					  {HA_STEP_INDEX_SCAN, .parent = 1, .rows = 1e5, .estimated_rows = 1, .total_ns = 150 * MS},
+					  {HA_STEP_INDEX_SCAN, .parent = 1, .position = 1, .loops = 1e5, .rows = 1e5, .estimated_rows = 1e5,
+					   .total_ns = 350 * MS},
+					  {HA_STEP_SEQ_SCAN, .parent = 0, .position = 1, .loops = 1e5, .rows = 9e5, .estimated_rows = 9e5,
+					   .total_ns = 400 * MS}};
+
+	assert_finding(judge(steps, 5), HA_FOUND_ESTIMATE, 2);
+}
+
+static void
 dead_rows_count_only_if_the_scan_has_met_them(void **)
 {
 	HaStep scan = {HA_STEP_INDEX_SCAN, .rows = 1, .blocks = 4000, .total_ns = 9 * MS, .dead_rows = 90000};
@@ -188,6 +202,7 @@ main(void)
 		cmocka_unit_test(many_rows_explain_a_plain_aggregate),
 		cmocka_unit_test(many_partitions_are_a_cause_if_each_has_little),
 		cmocka_unit_test(a_wrong_estimate_explains_the_inner_scan),
+		cmocka_unit_test(the_loops_that_one_wrong_estimate_drives_add_up),
 		cmocka_unit_test(dead_rows_count_only_if_the_scan_has_met_them),
 		cmocka_unit_test(a_change_that_passes_over_dead_versions_blames_them),
 		cmocka_unit_test(one_update_of_all_rows_does_not_explain_a_filter),
