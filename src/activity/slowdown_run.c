@@ -69,6 +69,13 @@ static const Sentence sentences[HA_FOUND_KINDS] = {
 		 "实测的一次调用有 %1 的耗时在 %2：共查找 %3 个分区，每个分区还要消耗生成计划的时间。"
 		 "请在条件中加上分区键，或减少分区数量。",
 		 true},
+	[HA_FOUND_LATE_ROWS] =
+		{"A watched call spends %1 of its time in %2, which reads %3 rows, filters them by %5, and keeps %4. The "
+		 "planner expects them early in that index's order, so a new index alone would not be used. Sort by an "
+		 "expression, such as id + 0, and have an index on %5.",
+		 "实测的一次调用有 %1 的耗时在 %2：读取 %3 行，按 %5 过滤后只剩 %4 行。优化器以为按该索引的顺序很快就能找到这些行，"
+		 "因此只建新索引不会被采用。请改为按表达式排序（例如 id + 0），并确保 %5 上有索引。",
+		 true},
 };
 
 /* A later release may know more findings. */

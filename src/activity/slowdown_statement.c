@@ -211,6 +211,7 @@ origins_of(const HaCause *cause)
 		[HA_FOUND_SPILL] = {.plan = true, .setting = true},
 		[HA_FOUND_MANY_ROWS] = {.plan = true},
 		[HA_FOUND_PARTITIONS] = {.ddl = true},
+		[HA_FOUND_LATE_ROWS] = {.plan = true, .ddl = true},
 	};
 
 	if (!cause->has_run)

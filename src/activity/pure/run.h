@@ -90,6 +90,7 @@ typedef struct HaStep
 	HaCondition condition[HA_STEP_CONDITIONS_MAX];
 
 	double estimated_rows; /* for all loops */
+	double estimated_cost; /* So is this, as if no limit ended them early. */
 	double rows;
 	double removed_rows;
 	double loops;
@@ -146,6 +147,7 @@ typedef enum HaFindingKind
 	HA_FOUND_SPILL,
 	HA_FOUND_MANY_ROWS,
 	HA_FOUND_PARTITIONS, /* It searches many partitions, and finds little in each. */
+	HA_FOUND_LATE_ROWS,	 /* It reads an index for its order, and the planner would prefer that to a new one. */
 	HA_FOUND_KINDS
 } HaFindingKind;
 

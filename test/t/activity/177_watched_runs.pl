@@ -26,7 +26,10 @@ CREATE FUNCTION opened() RETURNS refcursor LANGUAGE plpgsql AS $$ DECLARE c refc
   PERFORM notes(1); OPEN c FOR SELECT min(id) FROM contact; RETURN c; END $$;
 CREATE PROCEDURE nightly() LANGUAGE plpgsql AS $$ DECLARE r record; BEGIN
   FOR r IN TABLE contact LOOP PERFORM notes(r.id); COMMIT; END LOOP; END $$;
-ANALYZE big, contact, consent; SELECT pg_stat_force_next_flush()
+CREATE TABLE ticket (id int PRIMARY KEY, owner int, note text);
+INSERT INTO ticket SELECT g, CASE WHEN g <= 5000 THEN 0 WHEN g <= 5500 THEN 1 ELSE 2 + g % 197 END, repeat('x', 200)
+  FROM generate_series(1, 100000) g;
+ANALYZE big, contact, consent, ticket; SELECT pg_stat_force_next_flush()
 SQL
 my $index = qr/\|SELECT .*CREATE INDEX .*\(customer\).*pg_partition_tree/s;
 
@@ -37,6 +40,11 @@ my @cases = (
 	[ 'a foreign key', 'BEGIN; DELETE FROM contact WHERE id = 2 RETURNING id; ROLLBACK', 2, 'DELETE FROM contact',
 		qr/^Seq Scan on public\.consent\|CREATE INDEX .* ON public\.consent \(contact\).*Foreign Key of_contact/s ],
 	[ 'skipped rows', 'SELECT id FROM big ORDER BY id OFFSET 150000 LIMIT 1', 150001, 'OFFSET', qr/^Limit\|\|/ ],
+	[ 'late rows', 'SELECT id FROM ticket WHERE owner = 1 ORDER BY id DESC LIMIT 1', 5500, 'SELECT id FROM ticket',
+		qr/^Index Scan using ticket_pkey.*CREATE INDEX .*\(owner, id/ ],
+	[ 'late rows for which the planner would use no new index',
+		'SELECT owner FROM ticket WHERE owner = 0 ORDER BY id DESC LIMIT 1', 0, 'SELECT owner FROM ticket',
+		qr/^Index Scan using ticket_pkey[^|]*\|\|/ ],
 	[ 'a spill', 'SELECT count(*) FROM (SELECT FROM big ORDER BY note DESC OFFSET 0) s', 200000, 'note DESC',
 		qr/^Sort\|.*spilled=/s ],
 	[ 'a function', 'SELECT notes(7)', 7, 'SELECT notes', qr/^Seq Scan on public\.big$index.*Nested statement/s ],

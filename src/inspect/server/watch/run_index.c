@@ -5,13 +5,21 @@
 
 #include "inspect/server/watch/run_index.h"
 
+#include "access/htup_details.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_statistic.h"
 #include "catalog/pg_type.h"
 #include "inspect/server/explain/parts.h"
 #include "inspect/server/explain/wanted.h"
 #include "nodes/makefuncs.h"
+#include "optimizer/optimizer.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
 #define RANGE_INDEX 1
+
+/* The planner takes this part of the first column's correlation for an index with several columns. */
+#define CORRELATION_SHARE 0.75
 
 static Expr *
 column_of(const HaStep *step, const HaCondition *condition)
@@ -118,6 +126,52 @@ reads_for_order(const HaStep *step)
 	return step->kind == HA_STEP_INDEX_SCAN && step->relation == step->column_relation;
 }
 
+static double
+correlation_of(Oid table, AttrNumber column)
+{
+	HeapTuple row = SearchSysCache3(STATRELATTINH, ObjectIdGetDatum(table), Int16GetDatum(column), BoolGetDatum(false));
+	double correlation = 0;
+	AttStatsSlot slot;
+
+	if (!HeapTupleIsValid(row))
+		return 0;
+	if (get_attstatsslot(&slot, row, STATISTIC_KIND_CORRELATION, InvalidOid, ATTSTATSSLOT_NUMBERS))
+	{
+		correlation = slot.numbers[0];
+		free_attstatsslot(&slot);
+	}
+	ReleaseSysCache(row);
+	return correlation;
+}
+
+/*
+ * For a frequent value, the planner expects to meet a few rows early in any order, and finds it dearer to fetch them
+ * through a new index. This is cost_index() for the table's pages alone, so in doubt the index is offered.
+ */
+static bool
+would_be_passed_over(const HaStep *step, const HaWanted *wanted)
+{
+	HeapTuple row = SearchSysCache1(RELOID, ObjectIdGetDatum(step->relation));
+	double rows = step->estimated_rows / Max(step->loops, 1);
+	double pages;
+	double share;
+	double scattered;
+	double ordered;
+	double correlation;
+
+	if (!HeapTupleIsValid(row))
+		return false;
+	pages = Max(((Form_pg_class) GETSTRUCT(row))->relpages, 1);
+	share = rows / Max(((Form_pg_class) GETSTRUCT(row))->reltuples, Max(rows, 1));
+	ReleaseSysCache(row);
+	if (wanted->equal_count == 0)
+		return false;
+	scattered = random_page_cost * Min(pages, 2 * pages * rows / (2 * pages + rows));
+	ordered = seq_page_cost * share * pages;
+	correlation = CORRELATION_SHARE * correlation_of(step->relation, wanted->equal[0]);
+	return scattered + correlation * correlation * (ordered - scattered) > step->estimated_cost / Max(step->loops, 1);
+}
+
 static const char *
 keys_of(const HaWanted *wanted)
 {
@@ -146,7 +200,11 @@ ha_run_index(const HaRunFinding *finding)
 			return index;
 	}
 	else if (finding->kind == HA_FOUND_FILTER && reads_for_order(step) && ha_wanted_for_index_order(&in_order))
+	{
 		wanted = in_order;
+		if (would_be_passed_over(step, &wanted))
+			return (HaRunIndex){.is_passed_over = true};
+	}
 	else if (by_filter.equal_count + by_filter.sorted_count > 0)
 		index.exists = ha_explain_index_exists(&by_filter);
 	else

@@ -14,6 +14,7 @@
 typedef struct HaRunIndex
 {
 	bool exists;		   /* An index already has the columns by which the rows were discarded. */
+	bool is_passed_over;   /* The planner would go on reading the index that has the order. */
 	const char *statement; /* This is NULL if no plain index would help, or none can be offered for pasting. */
 	const char *keys;	   /* Its columns are listed as repair/scripts/index.sql takes them, each after a space. */
 } HaRunIndex;

@@ -113,6 +113,8 @@ advise_index(HaRunFinding *finding, HaActivityRow *row)
 		finding->kind = HA_FOUND_STALE_CHOICE;
 		advise_upkeep(row, step, HA_REPAIR_ANALYZE, "ANALYZE", step->changed_rows);
 	}
+	else if (index.is_passed_over)
+		finding->kind = HA_FOUND_LATE_ROWS;
 	else if (index.statement != NULL)
 	{
 		row->label[HA_RUN_REMEDY] = index.statement;

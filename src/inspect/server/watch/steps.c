@@ -25,6 +25,7 @@ typedef struct Source
 	Oid relation;
 	Oid index;
 	double estimated_rows;
+	double estimated_cost;
 } Source;
 
 struct HaStepSources
@@ -226,8 +227,9 @@ bind_node(PlanState *node, void *context)
 		return false;
 	if (plan->count > known_count && wanted.kind >= HA_STEP_SEQ_SCAN && wanted.kind <= HA_STEP_BITMAP_HEAP_SCAN)
 		note_conditions(node, above, &plan->step[visit.step]);
-	sources->source[sources->count++] = (Source){node->instrument, visit.step, wanted.relation, wanted.object,
-												 node->plan->plan_rows};
+	sources->source[sources->count++] = (Source){node->instrument,		visit.step,
+												 wanted.relation,		wanted.object,
+												 node->plan->plan_rows, node->plan->total_cost};
 	return planstate_tree_walker(node, bind_node, &visit);
 }
 
@@ -309,6 +311,7 @@ add_node(HaRunPlan *plan, const Source *source)
 	step->scans += loops > 0;
 	step->loops += loops;
 	step->estimated_rows += loops * source->estimated_rows;
+	step->estimated_cost += loops * source->estimated_cost;
 	step->rows += measures->ntuples + measures->tuplecount;
 	step->removed_rows += measures->nfiltered1 + measures->nfiltered2;
 	if (2 * ns > step->total_ns)
