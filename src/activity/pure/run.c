@@ -338,7 +338,7 @@ find_dead_rows(const HaWatchedRun *run, const HaStep *step, HaRunFinding *findin
 
 /* A unique index checks a new entry against every version of its key that VACUUM has left. */
 static int64_t
-find_dead_versions(const HaWatchedRun *, const HaStep *step, HaRunFinding *finding)
+find_dead_versions(const HaWatchedRun *run, const HaStep *step, HaRunFinding *finding)
 {
 	const HaStep *input = child_of(finding->plan, step, 0);
 
@@ -348,6 +348,10 @@ find_dead_versions(const HaWatchedRun *, const HaStep *step, HaRunFinding *findi
 	finding->kind = HA_FOUND_DEAD_ROWS;
 	finding->rows = input->rows;
 	finding->other_rows = (double) step->live_rows;
+
+	/* The scan that has found the rows may have passed over the same dead ones. */
+	if (input->relation == step->relation)
+		return step->own_ns + find_dead_rows(run, input, &(HaRunFinding){.plan = finding->plan});
 	return step->own_ns;
 }
 

@@ -145,6 +145,16 @@ a_change_that_passes_over_dead_versions_blames_them(void **)
 }
 
 static void
+dead_rows_in_a_scan_and_in_its_change_add_up(void **)
+{
+	HaStep steps[] = {{HA_STEP_MODIFY, .blocks = 2900, .total_ns = 10 * MS, .live_rows = 50, .dead_rows = 90000},
+					  {HA_STEP_SEQ_SCAN, .parent = 0, .rows = 50, .blocks = 900, .total_ns = 5 * MS, .live_rows = 50,
+					   .dead_rows = 90000}};
+
+	assert_finding(judge(steps, 2), HA_FOUND_DEAD_ROWS, 0);
+}
+
+static void
 one_update_of_all_rows_does_not_explain_a_filter(void **)
 {
 	HaStep scan = {HA_STEP_INDEX_SCAN, .rows = 1, .removed_rows = 48000, .blocks = 96266, .total_ns = 138 * MS};
@@ -205,6 +215,7 @@ main(void)
 		cmocka_unit_test(the_loops_that_one_wrong_estimate_drives_add_up),
 		cmocka_unit_test(dead_rows_count_only_if_the_scan_has_met_them),
 		cmocka_unit_test(a_change_that_passes_over_dead_versions_blames_them),
+		cmocka_unit_test(dead_rows_in_a_scan_and_in_its_change_add_up),
 		cmocka_unit_test(one_update_of_all_rows_does_not_explain_a_filter),
 		cmocka_unit_test(a_spill_belongs_to_the_step_that_writes_it),
 		cmocka_unit_test(parallel_steps_count_with_their_mean),
