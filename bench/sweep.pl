@@ -118,7 +118,8 @@ sub time_page
 	my @activity = ('', 'database=db1', 'view=statements', 'view=tables',
 		'view=tables&database=postgres&schema=public&table=table1');
 
-	for my $path (qw(/?lang=en /metrics /cluster /now.json /now.json?view=running), map { "/activity.json?$_" } @activity)
+	for my $path (qw(/?lang=en /metrics /cluster /now.json /now.json?view=running),
+		map { "/activity.json?$_" } @activity)
 	{
 		measure($size, "GET $path", 1, sub { $cluster->ask('n1', $path, 'GET', %login)->{success} });
 	}
