@@ -125,7 +125,7 @@ every_view('n2', 'watcher', 'standby, pg_monitor');
 	delete @told{ map { "pg_haops.$_" } qw(orders_number cluster_id shown_settings shown_hba shown_ident shown_logins
 		shown_failing_hook shown_refusal shown_start shown_channels shown_all shown_later shown_issuer
 		shown_ledger shown_overridden shown_places shown_recovery shown_channel_reply shown_hba_text shown_ident_text
-		repair_worker version) };
+		shown_blocks repair_worker version) };
 	is(join(' ', grep { !$is{$_} } sort keys %told), '', 'and none that does not exist');
 }
 
