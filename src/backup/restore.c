@@ -18,7 +18,6 @@
 #include "common/files.h"
 #include "common/moment.h"
 
-#define CHAIN_MAX 1000
 #define TURN_US (200 * HA_US_PER_MS)
 #define TELL_EVERY_US (5000 * HA_US_PER_MS)
 
@@ -27,34 +26,15 @@
 static void
 begin_copy(const HaRestore *restore, HaTask *task)
 {
-	const HaCatalog *catalog = restore->plan->catalog;
-	static char folder[CHAIN_MAX][PATH_MAX / 2 + 64];
-	const char *argv[CHAIN_MAX + 8] = {"pg_combinebackup", "--no-sync", "--no-manifest", "-o", restore->data.text};
-	int count = 0;
-	int used = 5;
-	HaCell cell = {.writable = {restore->data.text}};
-	bool confined = restore->confined && restore->plan->backup->incremental;
+	const HaRepository *repository = restore->plan->catalog->repository;
+	HaPath folder = ha_repository_path(repository, "base/%s/", restore->plan->backup->id);
+	const char *how = restore->takes_files ? "--link" : "--reflink=auto";
+	const char *const argv[] = {"/bin/cp", "-RT", "--preserve=mode", how, folder.text, restore->data.text, NULL};
 
-	for (int i = (int) (restore->plan->backup - catalog->backup); i >= 0 && count < CHAIN_MAX; count++)
-	{
-		snprintf(folder[count], sizeof(folder[0]), "%s/base/%s/", catalog->repository->directory,
-				 catalog->backup[i].id);
-		i = catalog->backup[i].parent;
-	}
-	if (count == 1)
-	{
-		const char *how = restore->takes_files ? "--link" : "--reflink=auto";
-		const char *const copy[] = {"/bin/cp", "-RT", "--preserve=mode", how, folder[0], restore->data.text, NULL};
-
-		memcpy(argv, copy, sizeof(copy));
-	}
+	if (restore->plan->backup->parent >= 0)
+		ha_restore_begin_combining(restore, ha_repository_path(repository, "base").text, restore->data.text, task);
 	else
-	{
-		while (count > 0)
-			argv[used++] = folder[--count];
-	}
-	ha_task_begin(task, catalog->repository->programs, &(HaProcessJob){.argv = argv, .cell = confined ? &cell : NULL},
-				  -1);
+		ha_task_begin(task, repository->programs, &(HaProcessJob){.argv = argv}, -1);
 }
 
 /* Until the copy has ended. How far it is shows in the space that it takes. */

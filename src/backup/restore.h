@@ -139,6 +139,9 @@ extern bool ha_pgbackrest_restore(HaRestore *restore, HaFault *fault);
 [[nodiscard]] extern bool ha_restore_list_pgbackrest(const HaRestore *restore, HaSubset *subset);
 [[nodiscard]] extern bool ha_restore_copy_pgbackrest_subset(HaRestore *restore, HaFault *fault);
 
+/* `folder` has the plan's backup and its parents under their names. `output` is the data directory, or lies in it. */
+extern void ha_restore_begin_combining(const HaRestore *restore, const char *folder, const char *output, HaTask *task);
+
 /* Reports how far the copy is, judging by the free space of its disk before the copy and now. */
 extern void ha_restore_tell_copy(const HaRestore *restore, uint64_t space_before);
 

@@ -21,7 +21,6 @@
 #define INCREMENTAL_PREFIX "INCREMENTAL."
 #define BLOCK_BYTES 8192
 #define SEND_BYTES ((size_t) 64 << 20)
-#define COMBINE_ARGUMENTS 5
 
 /* An incremental file begins with this. */
 typedef struct IncrementalHead
@@ -213,47 +212,22 @@ move_up(const char *folder, const char *data, HaFault *fault)
 	return ok;
 }
 
-static int
-chain_length(const HaPlan *plan)
-{
-	int length = 1;
-
-	for (int i = plan->backup->parent; i >= 0; i = plan->catalog->backup[i].parent)
-		length++;
-	return length;
-}
-
-/* pg_combinebackup runs in the folder of the copies, which have the names of their backups, the oldest first. */
 [[nodiscard]] static bool
 copy_chain(const HaRestore *restore, HaFault *fault)
 {
 	const HaCatalog *catalog = restore->plan->catalog;
 	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
-	int length = chain_length(restore->plan);
-	const char **argv = calloc((size_t) length + COMBINE_ARGUMENTS + 1, sizeof(char *));
-	HaProcessJob job = {.argv = argv, .directory = work.text};
-	HaCell cell = {.writable = {restore->data.text}};
-	bool ok = true;
+	HaPath whole = ha_path("%s/whole", work.text);
 	HaTask task;
 
-	if (argv == NULL)
-		return ha_fault(fault, NULL, "out of memory");
-	memcpy(argv, (const char *[COMBINE_ARGUMENTS]){"pg_combinebackup", "--no-sync", "--no-manifest", "-o", "whole"},
-		   COMBINE_ARGUMENTS * sizeof(char *));
-	for (int i = (int) (restore->plan->backup - catalog->backup); ok && i >= 0; i = catalog->backup[i].parent)
+	for (int i = (int) (restore->plan->backup - catalog->backup); i >= 0; i = catalog->backup[i].parent)
 	{
-		argv[COMBINE_ARGUMENTS + --length] = catalog->backup[i].id;
-		ok = copy_and_verify(restore, &catalog->backup[i], ha_path("%s/%s", work.text, catalog->backup[i].id), fault);
+		if (!copy_and_verify(restore, &catalog->backup[i], ha_path("%s/%s", work.text, catalog->backup[i].id), fault))
+			return false;
 	}
-	if (restore->confined)
-		job.cell = &cell;
-	if (ok)
-		ha_task_begin(&task, catalog->repository->programs, &job, -1);
-	ok = ok && ha_restore_await(restore, &task, task.child.began_us, fault) && ha_task_succeeded(&task, fault) &&
-		move_up(ha_path("%s/whole", work.text).text, restore->data.text, fault) &&
-		ha_files_remove_tree(work.text, fault);
-	free((void *) argv);
-	return ok;
+	ha_restore_begin_combining(restore, work.text, whole.text, &task);
+	return ha_restore_await(restore, &task, task.child.began_us, fault) && ha_task_succeeded(&task, fault) &&
+		move_up(whole.text, restore->data.text, fault) && ha_files_remove_tree(work.text, fault);
 }
 
 bool

@@ -59,6 +59,18 @@ sub read_file
 	return <$file> // '';
 }
 
+# Writes n1.conf, with the stanza s for n1 in the folder store, and these further global lines.
+sub configure_pgbackrest
+{
+	my ($self, @lines) = @_;
+	my ($dir, $port) = ($self->{cluster}->dir, $self->{cluster}->node('n1')->{port});
+
+	File::Path::make_path("$dir/store");
+	return write_file("$dir/n1.conf", join '', map { "$_\n" } '[global]', "repo1-path=$dir/store", 'start-fast=y',
+		'log-level-file=off', "lock-path=$dir/lock", @lines, '[s]', "pg1-path=$dir/n1", "pg1-socket-path=$dir",
+		"pg1-port=$port");
+}
+
 sub renew_key
 {
 	my ($self) = @_;

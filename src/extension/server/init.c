@@ -37,6 +37,7 @@
 #include "migration/server/shmem.h"
 #include "notify/server/shmem.h"
 #include "prewarm/server/prewarm.h"
+#include "prewarm/server/readers.h"
 #include "rejoin/server/shmem.h"
 #include "repair/server/repack.h"
 #include "repair/server/shmem.h"
@@ -96,11 +97,13 @@ PG_MODULE_MAGIC;
 extern PGDLLEXPORT void _PG_init(void);
 
 static const HaShmemPart *const shmem_parts[] = {
-	&ha_runtime_shmem_part,		&ha_fence_shmem_part,	  &ha_replication_shmem_part, &ha_settings_shmem_part,
-	&ha_jobs_shmem_part,		&ha_web_shmem_part,		  &ha_rejoin_shmem_part,	  &ha_cluster_shmem_part,
-	&ha_notify_shmem_part,		&ha_inspect_shmem_part,	  &ha_recorder_shmem_part,	  &ha_inbox_shmem_part,
-	&ha_watch_board_shmem_part, &ha_alerts_shmem_part,	  &ha_pooler_shmem_part,	  &ha_crashed_tasks_shmem_part,
-	&ha_name_record_shmem_part, &ha_migration_shmem_part, &ha_repair_shmem_part,	  NULL,
+	&ha_runtime_shmem_part,		  &ha_fence_shmem_part,		  &ha_replication_shmem_part,
+	&ha_settings_shmem_part,	  &ha_jobs_shmem_part,		  &ha_web_shmem_part,
+	&ha_rejoin_shmem_part,		  &ha_cluster_shmem_part,	  &ha_notify_shmem_part,
+	&ha_inspect_shmem_part,		  &ha_recorder_shmem_part,	  &ha_inbox_shmem_part,
+	&ha_watch_board_shmem_part,	  &ha_alerts_shmem_part,	  &ha_pooler_shmem_part,
+	&ha_crashed_tasks_shmem_part, &ha_name_record_shmem_part, &ha_migration_shmem_part,
+	&ha_repair_shmem_part,		  &ha_readers_shmem_part,	  NULL,
 };
 
 static const HaWalSubject *const wal_subjects[] = {
@@ -199,6 +202,7 @@ _PG_init(void)
 	ha_tablespace_install();
 	ha_volumes_install(); /* before the fence, which is asked first then */
 	ha_name_record_install();
+	ha_readers_install();
 	ha_fence_install(others);
 	ha_identity_install();
 	ha_admission_install();

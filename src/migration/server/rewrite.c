@@ -76,18 +76,21 @@ is_locked_by_me(Oid table)
 	return is_locked;
 }
 
-/* After the deadline the statement goes on, and waits for its lock as usual. */
+/* This counts as a wait for a lock. After our own deadline the statement goes on, and waits for the table as usual. */
 static void
 await_clean_up(const PGPROC *worker, Oid table)
 {
-	int limit_ms = HA_REWRITE_CLEAN_UP_MS;
-	HaUs until_us;
+	HaUs began_us = ha_clock_boot_us();
 
-	if (LockTimeout > 0)
-		limit_ms = Min(limit_ms, LockTimeout);
-	until_us = ha_clock_boot_us() + limit_ms * HA_US_PER_MS;
-	while (table_of(worker) == table && ha_clock_boot_us() < until_us)
+	while (table_of(worker) == table)
 	{
+		HaUs waited_ms = (ha_clock_boot_us() - began_us) / HA_US_PER_MS;
+
+		if (waited_ms >= HA_REWRITE_CLEAN_UP_MS)
+			return;
+		if (LockTimeout > 0 && waited_ms >= (HaUs) LockTimeout)
+			ereport(ERROR, errcode(ERRCODE_LOCK_NOT_AVAILABLE), errmsg("canceling statement due to lock timeout"),
+					errdetail("A repair of this table by pg_repack was canceled, and has not ended yet."));
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, POLL_MS, PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);
 		CHECK_FOR_INTERRUPTS();

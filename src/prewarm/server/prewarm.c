@@ -9,6 +9,7 @@
 #include "libpq/pqformat.h"
 #include "pgtools/login.h"
 #include "prewarm/server/hot_blocks.h"
+#include "prewarm/server/readers.h"
 #include "replication/walreceiver.h"
 #include "runtime/server/intervals.h"
 #include "runtime/server/monitor_ask.h"
@@ -35,10 +36,6 @@
 /* Replay that is so far behind gets the disk for itself. */
 #define BEHIND_BYTES ((uint64) 16 << 20)
 
-/* A standby has readers if sessions were active for this share of the time between two looks, within the last day. */
-#define READING_SHARE 0.05
-#define READERS_STAY_US (HA_US_PER_MS * 1000 * SECS_PER_DAY)
-
 #define CHANGE_SQL \
 	"SELECT (sum(pg_stat_get_db_blocks_fetched(oid) - pg_stat_get_db_blocks_hit(oid))" \
 	" + (pg_current_wal_lsn() - '0/0') / current_setting('block_size')::integer)::bigint" \
@@ -47,6 +44,7 @@
 typedef struct Round
 {
 	bool is_under_way;
+	bool spares_readers;
 	int next_part;
 	int room;		  /* So many more of the leader's blocks may be in idle buffers. */
 	HaBlocks missing; /* These are of the last part. */
@@ -58,7 +56,6 @@ typedef struct Round
 static bool is_on = true;
 static Round current;
 static HaUs due_us;
-static HaUs readers_until_us;
 
 /* The last round began with this leader, and this answer to CHANGE_SQL. */
 static HaTerm followed_term;
@@ -89,31 +86,12 @@ replay_is_behind(void)
 	return GetWalRcvFlushRecPtr(NULL, NULL) > GetXLogReplayRecPtr(NULL) + BEHIND_BYTES;
 }
 
-/* PostgreSQL counts the active time of clients only, and not that of workers. */
 static void
-look_for_readers(HaUs now_us)
-{
-	static double before_ms;
-	static HaUs before_us;
-	const HaDatabaseList *list = ha_job_databases();
-	double active_ms = 0;
-
-	for (const HaDatabase *database = list->database; database < list->database + list->count; database++)
-		active_ms += DatumGetFloat8(DirectFunctionCall1(pg_stat_get_db_active_time, ObjectIdGetDatum(database->oid)));
-	pgstat_clear_snapshot();
-	if (before_us != 0 && (active_ms - before_ms) * HA_US_PER_MS > READING_SHARE * (double) (now_us - before_us))
-		readers_until_us = now_us + READERS_STAY_US;
-	before_ms = active_ms;
-	before_us = now_us;
-}
-
-static void
-consider_round(const HaMember *leader, HaTerm term, HaUs now_us)
+consider_round(const HaMember *leader, HaTerm term)
 {
 	const char *answer = ha_monitor_ask(leader, HA_LOGIN_DATABASE, HA_SQL(CHANGE_SQL), ASK_LIMIT_MS, HA_FAULT_IGNORED);
 	int64 change;
 
-	look_for_readers(now_us);
 	if (answer == NULL || answer[0] == '\0')
 		return;
 	change = strtoi64(answer, NULL, 10);
@@ -121,8 +99,10 @@ consider_round(const HaMember *leader, HaTerm term, HaUs now_us)
 		return;
 	followed_term = term;
 	followed_change = change;
-	current = (Round){.is_under_way = true, .room = (int) (ROOM_SHARE * NBuffers)};
-	if (now_us < readers_until_us)
+	current = (Round){.is_under_way = true,
+					  .spares_readers = ha_readers_are_present(),
+					  .room = (int) (ROOM_SHARE * NBuffers)};
+	if (current.spares_readers)
 		current.room = (int) (ROOM_SHARE * ha_hot_blocks_count_idle());
 }
 
@@ -160,7 +140,7 @@ keep_missing(HaBlocks blocks)
 
 		if (use == HA_BLOCK_ABSENT)
 			missing->block[missing->count++] = *block;
-		if (use != HA_BLOCK_BUSY || readers_until_us < ha_clock_boot_us())
+		if (use != HA_BLOCK_BUSY || !current.spares_readers)
 			current.room--;
 	}
 }
@@ -253,7 +233,7 @@ ha_prewarm_turn(void)
 		return;
 	due_us = now_us + JOB_EVERY_US;
 	if (!current.is_under_way)
-		consider_round(leader, status.term, now_us);
+		consider_round(leader, status.term);
 	if (current.is_under_way && !post_job())
 		fetch_part(leader);
 	if (!current.is_under_way)

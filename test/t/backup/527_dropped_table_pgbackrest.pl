@@ -32,21 +32,7 @@ sub restore
 	return $said;
 }
 
-File::Path::make_path("$dir/store");
-HaBackup::write_file("$dir/n1.conf", <<"CONF");
-[global]
-repo1-path=$dir/store
-repo1-retention-full=2
-repo1-bundle=y
-compress-type=lz4
-start-fast=y
-log-level-file=off
-lock-path=$dir/lock
-[s]
-pg1-path=$dir/n1
-pg1-socket-path=$dir
-pg1-port=$port
-CONF
+$backup->configure_pgbackrest(qw(repo1-retention-full=2 repo1-bundle=y compress-type=lz4));
 $backup->sql(<<'SQL');
 CREATE ROLE app;
 CREATE TABLE customers (id int PRIMARY KEY); INSERT INTO customers VALUES (1), (2);

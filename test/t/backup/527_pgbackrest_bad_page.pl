@@ -13,25 +13,11 @@ archive_mode = on
 archive_command = 'pgbackrest --config=$PWD.conf --stanza=s archive-push %p'
 CONF
 my $backup = HaBackup->new($cluster);
-my ($dir, $port) = ($cluster->dir, $cluster->node('n1')->{port});
+my $dir = $cluster->dir;
 my @pgbackrest = ('pgbackrest', "--config=$dir/n1.conf", '--stanza=s');
 
 note($cluster->run_ok(qw(pgbackrest version)));
-File::Path::make_path("$dir/store");
-HaBackup::write_file("$dir/n1.conf", <<"CONF");
-[global]
-repo1-path=$dir/store
-repo1-retention-full=1
-repo1-bundle=y
-compress-type=lz4
-start-fast=y
-log-level-file=off
-lock-path=$dir/lock
-[s]
-pg1-path=$dir/n1
-pg1-socket-path=$dir
-pg1-port=$port
-CONF
+$backup->configure_pgbackrest(qw(repo1-retention-full=1 repo1-bundle=y compress-type=lz4));
 $cluster->run_ok(@pgbackrest, 'stanza-create');
 $backup->sql($_) for 'CREATE TABLE orders AS SELECT generate_series(1, 300)',
   'CREATE TABLE old_log AS SELECT generate_series(1, 1000)', 'VACUUM FREEZE old_log', 'CHECKPOINT';

@@ -139,24 +139,10 @@ archive_mode = on
 archive_command = 'pgbackrest --config=$PWD.conf --stanza=s archive-push %p'
 CONF
 	$backup = HaBackup->new($cluster);
-	my ($dir, $port) = ($cluster->dir, $cluster->node('n1')->{port});
+	my $dir = $cluster->dir;
 
 	@stanza = ('--stanza', 's', '--pgbackrest-config', "$dir/n1.conf");
-	File::Path::make_path("$dir/store");
-	HaBackup::write_file("$dir/n1.conf", <<"CONF");
-[global]
-repo1-path=$dir/store
-repo1-retention-full=2
-repo1-bundle=y
-compress-type=lz4
-start-fast=y
-log-level-file=off
-lock-path=$dir/lock
-[s]
-pg1-path=$dir/n1
-pg1-socket-path=$dir
-pg1-port=$port
-CONF
+	$backup->configure_pgbackrest(qw(repo1-retention-full=2 repo1-bundle=y compress-type=lz4));
 	$cluster->run_ok('pgbackrest', "--config=$dir/n1.conf", qw(--stanza=s stanza-create));
 	fill();
 	$cluster->run_ok('pgbackrest', "--config=$dir/n1.conf", qw(--stanza=s backup));

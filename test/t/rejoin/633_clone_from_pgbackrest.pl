@@ -13,24 +13,12 @@ archive_mode = on
 archive_command = 'pgbackrest --config=$PWD.conf --stanza=s archive-push %p'
 CONF
 my $backup = HaBackup->new($cluster);
-my ($dir, $port) = ($cluster->dir, $cluster->node('n1')->{port});
+my $dir = $cluster->dir;
 my @pgbackrest = ('pgbackrest', "--config=$dir/n1.conf", '--stanza=s');
 my $rows = 'SELECT (SELECT count(*) FROM t), (SELECT count(*) FROM steady), count(*) FROM far';
 
 File::Path::make_path("$dir/store", "$dir/space1");
-HaBackup::write_file("$dir/n1.conf", <<"CONF");
-[global]
-repo1-path=$dir/store
-repo1-retention-full=2
-compress-type=none
-start-fast=y
-log-level-file=off
-lock-path=$dir/lock
-[s]
-pg1-path=$dir/n1
-pg1-socket-path=$dir
-pg1-port=$port
-CONF
+$backup->configure_pgbackrest(qw(repo1-retention-full=2 compress-type=none));
 $backup->sql($_) for "CREATE TABLESPACE space LOCATION '$dir/space1'",
 	'CREATE TABLE far TABLESPACE space AS SELECT generate_series(1, 10)',
 	'CREATE TABLE steady AS SELECT generate_series(1, 20)', 'VACUUM FREEZE';

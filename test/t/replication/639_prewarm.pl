@@ -41,16 +41,12 @@ is($standby{n2}->do(q{SELECT heap_blks_read FROM pg_statio_user_tables WHERE rel
 	"its reads are not counted as the application's");
 is($leader->do(q{SET haops_prewarm.part = 0; SHOW pg_haops.shown_blocks}), '', 'only members get the list');
 
-# The standby sees the reader's active time before the leader's cache changes.
+# This reader is hardly ever active.
 my $reader = on('n2');
-for (1 .. 4)
-{
-	read_often($reader, 'own');
-	$reader->do('SELECT pg_sleep(1), pg_stat_force_next_flush()');
-}
+read_often($reader, 'own');
 read_often($leader, 'later');
 $leader->do('SELECT pg_stat_force_next_flush()');
-$cluster->until_true(sub { read_often($reader, 'own'); cached('n2', 'later') > 1000 }, 'n2 has used its idle buffers');
+$cluster->until_true(sub { cached('n2', 'later') > 1000 }, 'n2 has used its idle buffers');
 cmp_ok(cached('n2', 'later'), '<', 2200, 'beside readers it takes only idle buffers');
 cmp_ok(cached('n2', 'own'), '>', 1900, 'and leaves them theirs');
 
