@@ -14,7 +14,8 @@ use constant { TURN_S_LEAST => 0.01, TURN_S_MOST => 0.04, PAIRS_PER_START => 10 
 use constant CHECK_ROUNDS => 1_000_000;
 
 my %option = (pairs => 10, seconds => 4, clients => '1,8,32', scripts => 'tpcb,insert', scale => 10, port => 26340);
-GetOptions(\%option, 'pairs=i', 'seconds=i', 'clients=s', 'scripts=s', 'scale=i', 'port=i', 'json') or exit 2;
+GetOptions(\%option, 'pairs=i', 'seconds=i', 'clients=s', 'scripts=s', 'scale=i', 'port=i', 'statements',
+	'json') or exit 2;
 my @clients = split(/,/, $option{clients});
 my @scripts = split(/,/, $option{scripts});
 die "usage: see bench/fence\n"
@@ -74,7 +75,8 @@ sub build
 	run_ok($without->{log}, 'cp', '-a', $with->{dir}, $without->{dir});
 	unlink("$without->{dir}/standby.signal");
 	open(my $conf, '>>', "$without->{dir}/postgresql.auto.conf") or die "fence: $!\n";
-	print $conf "shared_preload_libraries = ''\nport = $without->{sql_port}\nprimary_conninfo = ''\n",
+	my $libraries = $option{statements} ? 'pg_stat_statements' : '';
+	print $conf "shared_preload_libraries = '$libraries'\nport = $without->{sql_port}\nprimary_conninfo = ''\n",
 		"synchronous_standby_names = ''\n";
 	close($conf);
 	for my $server ($with, $without)

@@ -55,7 +55,7 @@ sub hand_over
 		$cluster->power_off($leader);
 	}
 	($leader, $standby) = ($standby, $leader);
-	$cluster->until_writable($leader);
+	$cluster->until_writable(undef, $leader);
 	return;
 }
 
