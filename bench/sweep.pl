@@ -81,7 +81,7 @@ sub install
 		$backup->sql("CREATE DATABASE $database");
 		make_tables($database, int($count{tables} / 2 / $count{databases}));
 	}
-	$backup->start(qw(--drill-every never --max-rate 1024 --keep), $count{backups} + 1);
+	$backup->start(qw(--drill-every never --max-rate 1024));
 	$backup->until_good(1);
 	$backup->take for 2 .. $count{backups};
 	$backup->fill_segment for 1 .. $count{wal_files};
