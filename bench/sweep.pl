@@ -75,6 +75,7 @@ sub install
 	$cluster = HaWeb->new(nodes => 2, witnesses => 1,
 		options => "max_connections = 300\npg_haops.web_password_file = '$passwords'\n");
 	$backup = HaBackup->new($cluster);
+	$backup->sql('CREATE EXTENSION IF NOT EXISTS pg_stat_statements');
 	make_tables('postgres', $count{tables} / 2);
 	for my $database (map { "db$_" } 1 .. $count{databases})
 	{
@@ -143,7 +144,7 @@ sub time_commands
 	my @here = ('--data', $cluster->data('n1'));
 	my @repository = ('--dir', $backup->dir);
 
-	time_command($size, $REPEATS, $_, @here) for qw(status doctor events alerts config), 'config hba show',
+	time_command($size, $REPEATS, $_, @here) for qw(status doctor events alerts), 'config show', 'config hba show',
 	  'channel list';
 	time_command($size, 1, 'report', @here, '--output', $cluster->dir . '/report.html');
 	time_command($size, $REPEATS, $_, @repository) for 'backups', 'restore --to latest --dry-run --data nowhere';
@@ -152,7 +153,7 @@ sub time_commands
 	time_command($size, 1, 'restore --to latest', @repository, '--data', $cluster->dir . '/copy');
 	time_command($size, 1, 'drill', @repository);
 	time_command($size, 1, $_, @here) for qw(pause resume install-extension), 'priority n2 90', 'sync 1', 'sync auto',
-	  'config set work_mem=8MB', 'upgrade --dry-run', 'reinit n2 --yes';
+	  'config set work_mem=8MB', 'upgrade --dry-run', 'reinit n2';
 	for my $command ('switchover', 'restart --rolling', 'rotate-key', 'stop --all')
 	{
 		$cluster->run(qw(pg_haops status --wait 120), @here);
