@@ -272,9 +272,12 @@ print_from_subset(HaRestoreJob *job, bool *ok, HaFault *fault)
 {
 	HaRestore *restore = &job->restore;
 	HaSubset *subset = &job->subset;
+	int attempts = 0;
 
-	for (int attempt = 0; attempt < SUBSET_ATTEMPTS_MAX && ha_restore_plan_subset(restore, subset); attempt++)
+	while (attempts < SUBSET_ATTEMPTS_MAX && ha_restore_plan_subset(restore, subset))
 	{
+		if (attempts++ > 0)
+			ha_command_say("some of these files are needed after all");
 		ha_command_say("restoring %s, and leaving out %s of tables and indexes",
 					   ha_moment_size(subset->kept_bytes).text, ha_moment_size(subset->hole_bytes).text);
 		restore->subset = subset;
@@ -285,12 +288,12 @@ print_from_subset(HaRestoreJob *job, bool *ok, HaFault *fault)
 			(ha_files_exists(restore->tablespaces.text) && !ha_files_empty(restore->tablespaces.text, fault)))
 			return true;
 		if (!subset->is_short)
-		{
-			ha_command_say("restoring the whole server, because a part of it was not enough: %s", fault->text);
 			break;
-		}
-		ha_command_say("some of these files are needed after all");
 	}
+
+	/* The fault is not told: it would read like damage, and the whole restore reports any real one. */
+	if (attempts > 0)
+		ha_command_say("a part of the server was not enough, so the whole server is restored");
 	return false;
 }
 

@@ -39,41 +39,50 @@ static const char table_print_sql[] = {
 
 /* The script prints the numbers of files. */
 static bool
-has_files(HaRestore *restore, const char *database, const char *script, HaFault *fault)
+want_files(HaRestore *restore, const char *database, const char *script, HaFault *fault)
 {
-	char *numbers = ha_restore_ask(restore, &(HaQuestion){.database = database, .by_reader = true, .script = script},
-								   fault);
+	HaQuestion question = {.database = database, .by_reader = true, .script = script};
+	char *numbers = ha_restore_ask(restore, &question, fault);
 
 	if (numbers == NULL)
 		return false;
 	ha_subset_want_lines(restore->subset, numbers);
 	free(numbers);
+	return true;
+}
+
+static bool
+has_wanted_files(const HaRestore *restore, HaFault *fault)
+{
 	return !restore->subset->is_short || ha_fault(fault, NULL, "a file was left out");
 }
 
-/* The holes are still there for this question, because the planner reads catalogs that the answer does not need. */
+/*
+ * The holes are still there for this question, because the planner reads catalogs that the answer does not need. All
+ * databases are asked, so that one more attempt is enough for them.
+ */
 static bool
 has_catalogs(HaRestore *restore, const char *all, HaFault *fault)
 {
+	bool is_answered = true;
+
 	if (restore->subset == NULL)
 		return true;
 	for (const char *database = all; database[0] != '\0'; database += strlen(database) + 1)
-	{
-		if (!has_files(restore, database, catalog_files, fault))
-			return false;
-	}
-	restore->subset->is_enough = ha_restore_remove_holes(restore, fault);
+		is_answered &= want_files(restore, database, catalog_files, fault);
+	restore->subset->is_enough = is_answered && has_wanted_files(restore, fault) &&
+		ha_restore_remove_holes(restore, fault);
 	return restore->subset->is_enough;
 }
 
 static bool
 has_table(HaRestore *restore, const char *database, const char *oid, HaFault *fault)
 {
+	HaPath script = ha_path("\\set id %lu\n%s", strtoul(oid, NULL, 10), table_files_sql);
+
 	if (restore->subset == NULL)
 		return true;
-	restore->subset->is_enough = has_files(restore, database,
-										   ha_path("\\set id %lu\n%s", strtoul(oid, NULL, 10), table_files_sql).text,
-										   fault);
+	restore->subset->is_enough = want_files(restore, database, script.text, fault) && has_wanted_files(restore, fault);
 	return restore->subset->is_enough;
 }
 

@@ -13,18 +13,11 @@
 #define BUFFERS_IN_PART 262144
 #define BUSY_USAGE 2
 
-static int
-usage_of(int buffer)
+/* A busy block has been used more than once since the clock sweep has passed it. */
+static bool
+is_busy(BufferDesc *about)
 {
-	return (int) BUF_STATE_GET_USAGECOUNT(ha_buffer_state(GetBufferDescriptor(buffer)));
-}
-
-static HaBlockUse
-use_of(int buffer)
-{
-	if (usage_of(buffer) >= BUSY_USAGE)
-		return HA_BLOCK_BUSY;
-	return HA_BLOCK_IDLE;
+	return BUF_STATE_GET_USAGECOUNT(ha_buffer_state(about)) >= BUSY_USAGE;
 }
 
 bool
@@ -48,7 +41,7 @@ compare_blocks(const void *first, const void *second)
 
 /* A standby cannot read unlogged relations. */
 static HaBlocks
-list_blocks(int first_buffer, HaBlockUse use)
+list_blocks(int first_buffer, bool busy)
 {
 	const uint64 flags = BM_VALID | BM_PERMANENT;
 	int end = Min(NBuffers, first_buffer + BUFFERS_IN_PART);
@@ -59,7 +52,7 @@ list_blocks(int first_buffer, HaBlockUse use)
 		BufferDesc *about = GetBufferDescriptor(buffer);
 		BufferTag tag = about->tag;
 
-		if ((ha_buffer_state(about) & flags) == flags && use_of(buffer) == use && OidIsValid(HA_TAG_DATABASE(tag)))
+		if ((ha_buffer_state(about) & flags) == flags && is_busy(about) == busy && OidIsValid(HA_TAG_DATABASE(tag)))
 			blocks.block[blocks.count++] = (HaBlock){HA_TAG_DATABASE(tag), HA_TAG_TABLESPACE(tag), HA_TAG_FILE(tag),
 													 tag.forkNum, tag.blockNum};
 	}
@@ -107,8 +100,8 @@ ha_hot_blocks_answer(void)
 	if (part < 0 || part >= 2 * parts)
 		return "";
 	if (part < parts)
-		return encode(list_blocks(part * BUFFERS_IN_PART, HA_BLOCK_BUSY));
-	return encode(list_blocks((part - parts) * BUFFERS_IN_PART, HA_BLOCK_IDLE));
+		return encode(list_blocks(part * BUFFERS_IN_PART, true));
+	return encode(list_blocks((part - parts) * BUFFERS_IN_PART, false));
 }
 
 /* ---- The standby ---- */
@@ -149,8 +142,8 @@ ha_hot_blocks_read(const char *answer)
 	return blocks;
 }
 
-HaBlockUse
-ha_block_use(const HaBlock *block)
+bool
+ha_block_is_cached(const HaBlock *block)
 {
 	BufferTag tag = {.forkNum = block->fork, .blockNum = block->number};
 	uint32 hash;
@@ -163,17 +156,5 @@ ha_block_use(const HaBlock *block)
 	LWLockAcquire(BufMappingPartitionLock(hash), LW_SHARED);
 	buffer = BufTableLookup(&tag, hash);
 	LWLockRelease(BufMappingPartitionLock(hash));
-	if (buffer < 0)
-		return HA_BLOCK_ABSENT;
-	return use_of(buffer);
-}
-
-int
-ha_hot_blocks_count_idle(void)
-{
-	int count = 0;
-
-	for (int buffer = 0; buffer < NBuffers; buffer++)
-		count += use_of(buffer) == HA_BLOCK_IDLE;
-	return count;
+	return buffer >= 0;
 }

@@ -32,13 +32,6 @@ typedef struct HaBlocks
 	int count;
 } HaBlocks;
 
-typedef enum HaBlockUse
-{
-	HA_BLOCK_ABSENT,
-	HA_BLOCK_IDLE, /* It has been used at most once since the clock sweep has passed it. */
-	HA_BLOCK_BUSY
-} HaBlockUse;
-
 /* The leader answers with the part whose number is in HA_HOT_BLOCKS_PART. After the last one the answer is empty. */
 extern const char *ha_hot_blocks_answer(void);
 
@@ -47,8 +40,7 @@ extern HaBlocks ha_hot_blocks_read(const char *answer);
 
 extern bool ha_block_is_in_same_fork(const HaBlock *one, const HaBlock *other);
 
-/* These two look at the buffers of this server. A free buffer counts as idle. */
-extern HaBlockUse ha_block_use(const HaBlock *block);
-extern int ha_hot_blocks_count_idle(void);
+/* This function looks at the buffers of this server. */
+extern bool ha_block_is_cached(const HaBlock *block);
 
 #endif

@@ -46,7 +46,7 @@ typedef struct Round
 	bool is_under_way;
 	bool spares_readers;
 	int next_part;
-	int room;		  /* So many more of the leader's blocks may be in idle buffers. */
+	int room;		  /* So many more of the leader's blocks may be kept here. */
 	HaBlocks missing; /* These are of the last part. */
 	int done;
 	int posted; /* The job under way has so many blocks after those that are done. */
@@ -102,8 +102,6 @@ consider_round(const HaMember *leader, HaTerm term)
 	current = (Round){.is_under_way = true,
 					  .spares_readers = ha_readers_are_present(),
 					  .room = (int) (ROOM_SHARE * NBuffers)};
-	if (current.spares_readers)
-		current.room = (int) (ROOM_SHARE * ha_hot_blocks_count_idle());
 }
 
 /* ---- A round ---- */
@@ -136,12 +134,9 @@ keep_missing(HaBlocks blocks)
 	missing->block = MemoryContextAlloc(TopMemoryContext, blocks.count * sizeof(HaBlock));
 	for (const HaBlock *block = blocks.block; block < blocks.block + blocks.count && current.room > 0; block++)
 	{
-		HaBlockUse use = ha_block_use(block);
-
-		if (use == HA_BLOCK_ABSENT)
+		if (!ha_block_is_cached(block))
 			missing->block[missing->count++] = *block;
-		if (use != HA_BLOCK_BUSY || !current.spares_readers)
-			current.room--;
+		current.room--;
 	}
 }
 
@@ -183,9 +178,11 @@ post_job(void)
 			count++;
 		if (database != NULL && count >= FEW_BLOCKS)
 		{
-			StringInfoData request = {.data = (char *) first, .len = count * (int) sizeof(HaBlock)};
+			StringInfo request = makeStringInfo();
 
-			if (ha_job_post(HA_JOB_PREWARM, database->oid, NameStr(database->name), "ha_prewarm_job", &request))
+			pq_sendbyte(request, current.spares_readers);
+			appendBinaryStringInfo(request, (const char *) first, count * (int) sizeof(HaBlock));
+			if (ha_job_post(HA_JOB_PREWARM, database->oid, NameStr(database->name), "ha_prewarm_job", request))
 				current.posted = count;
 			return true;
 		}
@@ -207,8 +204,11 @@ take_reply(void)
 	if (state == HA_JOB_DONE)
 	{
 		count = (int) pq_getmsgint(&reply, sizeof(int32));
-		current.read += count;
+		if (!current.spares_readers)
+			current.read += count;
 	}
+	else if (state == HA_JOB_FAILED)
+		ereport(LOG, errmsg("pg_haops: could not prewarm the cache: %s", reply.data));
 	current.done += count;
 	current.posted = 0;
 	return true;

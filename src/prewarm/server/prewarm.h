@@ -5,7 +5,8 @@
  * many blocks it has read and written. If that has grown, a round begins: the monitor fetches the list of hot_blocks.h
  * part by part, and has jobs read the blocks that are missing here, at a limited rate.
  *
- * While the standby has readers of its own, a round takes only as many buffers as nobody is using again.
+ * Each block that is read into the shared buffers makes all others there age. So while the standby has readers of its
+ * own, the blocks go only into the kernel's page cache, which prefers pages that are in use to those read ahead.
  */
 #ifndef HA_PREWARM_SERVER_PREWARM_H
 #define HA_PREWARM_SERVER_PREWARM_H
@@ -19,7 +20,10 @@ extern void ha_prewarm_define(void);
 /* The monitor calls this function in each turn in which no job runs. It can wait for the leader. */
 extern void ha_prewarm_turn(void);
 
-/* The request is an array of HaBlock of one database. The reply tells how many of them the job has got through. */
+/*
+ * The request is a byte that says whether the shared buffers are spared, and an array of HaBlock of one database. The
+ * reply tells how many of them the job has got through.
+ */
 extern PGDLLEXPORT void ha_prewarm_job(StringInfo request, StringInfo reply);
 
 #endif

@@ -24,6 +24,8 @@
 /* The alert rules of other databases wait for this job. */
 #define JOB_US (500 * HA_US_PER_MS)
 
+static bool spares_buffers;
+
 /* The relation may have got another file before it was locked. This function returns NULL if it is not to be had. */
 static Relation
 open_relation(const HaBlock *block)
@@ -53,6 +55,12 @@ read_blocks(Relation relation, const HaBlock *block, int count)
 		size = RelationGetNumberOfBlocksInFork(relation, fork);
 	for (int i = 0; i < count && block[i].number < size; i++)
 		(void) PrefetchBuffer(relation, fork, block[i].number);
+	if (spares_buffers)
+		return count;
+
+	/* These reads are not the application's. With track_counts off, a wrong checksum would not be counted either. */
+	relation->pgstat_enabled = false;
+	relation->pgstat_info = NULL;
 	for (int i = 0; i < count && block[i].number < size; i++)
 	{
 		ReleaseBuffer(ReadBufferExtended(relation, fork, block[i].number, RBM_NORMAL, NULL));
@@ -81,16 +89,17 @@ run_transaction(const HaBlock *block, int left)
 	return count;
 }
 
-/* These reads are not the application's, so the statistics do not count them. */
 void
 ha_prewarm_job(StringInfo request, StringInfo reply)
 {
-	const HaBlock *block = memcpy(palloc(request->len), request->data, request->len);
-	int count = request->len / (int) sizeof(HaBlock);
+	int count = (request->len - 1) / (int) sizeof(HaBlock);
+	HaBlock *block = palloc(count * sizeof(HaBlock));
 	HaUs until_us = ha_clock_boot_us() + JOB_US;
 	int done = 0;
 
-	SetConfigOption("track_counts", "off", PGC_SUSET, PGC_S_SESSION);
+	spares_buffers = pq_getmsgbyte(request);
+	pq_copymsgbytes(request, (char *) block, count * (int) sizeof(HaBlock));
+	SetConfigOption("track_io_timing", "off", PGC_SUSET, PGC_S_SESSION);
 	do
 	{
 		CHECK_FOR_INTERRUPTS();

@@ -68,6 +68,10 @@ sub fill
 	mkdir $cluster->dir . '/far';
 	$backup->sql($_) for "CREATE TABLESPACE far LOCATION '" . $cluster->dir . "/far'", 'CREATE DATABASE shop';
 	in_database('shop', $TABLES);
+
+	# Each database has a large catalog whose file looks like a table's.
+	in_database($_, q{SELECT lo_from_bytea(0, string_agg(sha512(g::text::bytea), '')) FROM generate_series(1, 20000) g;
+		VACUUM FULL pg_largeobject}) for qw(postgres template1 shop);
 	in_database('shop', $_) for 'VACUUM FULL pg_class', 'CHECKPOINT';
 	return;
 }
@@ -79,11 +83,11 @@ sub check_restores
 
 	settle();
 	restore('shop', qw(--to latest --table events));
-	is_partial(2, 'a table is restored without the others');
+	is_partial(3, 'a table is restored without the others, and one attempt finds the catalogs of all databases');
 	is(digest('events_restored'), $before{events}, 'with the rows of all its partitions');
 
 	$said = ($backup->run('restore', @stanza, qw(--to latest --table order)))[2];
-	is_partial(1, 'a wrong name does not cost a whole restore');
+	is_partial(2, 'a wrong name does not cost a whole restore');
 
 	restore('shop', '--undo', mistake('ALTER TABLE events DROP note'));
 	is_partial(2, 'a dropped column needs only its partitions');
@@ -100,7 +104,7 @@ sub check_restores
 
 	mistake('DROP TABLE orders');
 	restore('shop', qw(--table orders --before-drop));
-	is_partial(1, 'and so is a dropped one');
+	is_partial(2, 'and so is a dropped one');
 	is(digest('orders'), $before{orders}, 'with all its rows');
 	return;
 }

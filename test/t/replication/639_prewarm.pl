@@ -2,7 +2,7 @@
 use strict;
 use warnings;
 use Test::More;
-use HaOps;
+use HaBackup;
 
 HaOps::shorten(PREWARM => 1000, DATABASE_SCAN => 500);
 my $cluster = HaOps->new(nodes => 3, options => "shared_buffers = 32MB\nautovacuum = off\n");
@@ -15,7 +15,8 @@ my $leader = on('n1');
 
 # Each row fills a page. Replay writes the last table through the standbys' whole cache, and the leader through a ring.
 $leader->do('CREATE EXTENSION pg_buffercache; CREATE EXTENSION pg_prewarm');
-for ([ hot => 2000 ], [ own => 2000 ], [ later => 3500 ], [ written => 6000 ])
+for ([ hot => 2000 ], [ own => 2000 ], [ first => 2000 ], [ second => 2000 ], [ third => 2000 ], [ damaged => 200 ],
+	[ written => 6000 ])
 {
 	$leader->do("CREATE TABLE $_->[0] WITH (fillfactor = 10) AS
 		SELECT repeat('x', 500) AS note FROM generate_series(1, $_->[1])");
@@ -44,14 +45,23 @@ is($leader->do(q{SET haops_prewarm.part = 0; SHOW pg_haops.shown_blocks}), '', '
 # This reader is hardly ever active.
 my $reader = on('n2');
 read_often($reader, 'own');
-read_often($leader, 'later');
-$leader->do('SELECT pg_stat_force_next_flush()');
-$cluster->until_true(sub { cached('n2', 'later') > 1000 }, 'n2 has used its idle buffers');
-cmp_ok(cached('n2', 'later'), '<', 2200, 'beside readers it takes only idle buffers');
-cmp_ok(cached('n2', 'own'), '>', 1900, 'and leaves them theirs');
 
-$leader->do('TRUNCATE later; DROP TABLE hot; INSERT INTO later VALUES (1)');
-$cluster->until_replayed('n1', 'n2');
-is($reader->do('SELECT count(*) FROM later'), 1, 'replay goes on through tables that were being loaded');
+# Once n3 may lead, it shows when the standbys have followed a change.
+$cluster->run_ok(qw(pg_haops priority n3 100 --data), $cluster->data('n1'));
+for my $table (qw(first second third hot))
+{
+	read_often($leader, $table);
+	$leader->do('SELECT pg_stat_force_next_flush()');
+	$cluster->until_true(sub { cached('n3', $table) > 1000 }, "n3 has $table");
+}
+cmp_ok(cached('n2', 'own'), '>', 1900, 'a standby with readers leaves them their cache');
+
+my $file = $cluster->data('n3') . '/' . $leader->do(q{SELECT pg_relation_filepath('damaged')});
+HaBackup::flip_byte($file, 100 * 8192 + 8000);
+read_often($leader, 'damaged');
+$leader->do('SELECT pg_stat_force_next_flush()');
+ok($cluster->until_true(sub { $standby{n3}->do('SELECT sum(checksum_failures) FROM pg_stat_database') > 0 }, 'damage'),
+	'a wrong checksum that it meets is counted');
+ok($cluster->until_logged('n3', qr/could not prewarm the cache: invalid page in block 100/), 'and its page is named');
 
 done_testing();
