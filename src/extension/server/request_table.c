@@ -98,7 +98,10 @@ is_permitted(const Request *request)
 
 /* ---- Questions ---- */
 
-/* PostgreSQL 15 calls the show hooks of hidden settings for every read of pg_settings, and discards the results. */
+/*
+ * PostgreSQL 15 calls the show hooks of hidden settings for every read of pg_settings, also in a function, and discards
+ * the results. So a question is answered only to a statement that names it, or that puts its name together.
+ */
 static bool
 is_asked(const Request *request)
 {
@@ -107,7 +110,7 @@ is_asked(const Request *request)
 	if (request->statement != NULL)
 		return strcmp(debug_query_string, request->statement) == 0;
 	return strcasestr(debug_query_string, strchr(request->name, '.') + 1) != NULL ||
-		strstr(debug_query_string, "pg_settings") == NULL;
+		strstr(debug_query_string, "'pg_haops.shown_'") != NULL;
 }
 
 static const char *

@@ -103,6 +103,8 @@ sub as_member
 		'-p', $cluster->node($_[0])->{port}, '-c', $_[1]) =~ s/\n//r;
 }
 my $logins = as_member('n1', 'SHOW pg_haops.shown_logins');
+is(as_member('n1', q{SELECT current_setting(reverse('snigol_nwohs.spoah_gp'))}), '',
+	'a question is not answered to a statement that does not name it, as in a function that reads pg_settings');
 $cluster->sql('n1', 'REVOKE apps FROM app; CREATE TABLE revoked ()');
 $cluster->until_true(sub { $cluster->sql('n2', "SELECT to_regclass('revoked')") }, 'the standby has the REVOKE');
 is(as_member('n2', "SET haops_trial.logins = '$logins'; SHOW pg_haops.shown_refusal"), '',
