@@ -141,28 +141,26 @@ static const char indexes[] =
 	" PERFORM set_config('drill.skipped', skipped, false); END $$;\n"
 	"SELECT current_setting('drill.skipped')";
 
+static void
+tell_skipped(HaRestore *restore, const char *database, const char *skipped)
+{
+	if (skipped[0] != '\0')
+		ha_repository_say(restore->plan->catalog->repository,
+						  "indexes in database %s that could not be compared with their tables:%s", database, skipped);
+}
+
 /*
  * An owner's index function must not change what is looked at later. On 15 it can leave a read-only transaction, by
  * RESET: so each check is rolled back, too.
  */
 static bool
-ask_indexes(HaRestore *restore, const char *database, const char *formats, HaFault *fault)
+ask_indexes(HaRestore *restore, const char *all, const char *formats, HaFault *fault)
 {
-	HaQuestion question = {.database = database,
-						   .script = indexes,
-						   .variable = formats,
-						   .read_only = true,
-						   .users_formats = true};
-	char *skipped = ha_restore_client(restore, &(HaQuestion){.database = database, .script = install}, -1, fault) ?
-		ha_restore_ask(restore, &question, fault) :
-		NULL;
-	bool ok = skipped != NULL || ha_fault_prefix(fault, "amcheck: ");
+	HaQuestion question = {.script = indexes, .variable = formats, .read_only = true, .users_formats = true};
 
-	if (ok && skipped[0] != '\0')
-		ha_repository_say(restore->plan->catalog->repository,
-						  "indexes in database %s that could not be compared with their tables:%s", database, skipped);
-	free(skipped);
-	return ok;
+	return (ha_restore_ask_each(restore, (HaQuestion){.script = install}, all, NULL, fault) &&
+			ha_restore_ask_each(restore, question, all, tell_skipped, fault)) ||
+		ha_fault_prefix(fault, "amcheck: ");
 }
 
 static bool
@@ -191,8 +189,7 @@ ask_amcheck(HaRestore *restore, HaFault *fault)
 				  "the drill")) &&
 		(all = ha_restore_list_databases(restore, fault)) != NULL;
 
-	for (const char *database = all; ok && database[0] != '\0'; database += strlen(database) + 1)
-		ok = ask_indexes(restore, database, formats.text, fault) && ha_drill_check_heap(restore, database, fault);
+	ok = ok && ask_indexes(restore, all, formats.text, fault) && ha_drill_check_heap(restore, all, fault);
 	json_decref(cluster);
 	free(installed);
 	free(all);

@@ -49,25 +49,27 @@ static const char script[] =
 	"  cardinality(unindexed) || ' ' || left(array_to_string(unindexed, ' '), 500), false); END $$;\n"
 	"SELECT current_setting('drill.unindexed')";
 
-bool
-ha_drill_check_heap(HaRestore *restore, const char *database, HaFault *fault)
+static void
+count_unindexed(HaRestore *restore, const char *database, const char *answer)
 {
-	HaUs began_us = ha_clock_now().mono_us;
-	char *answer = ha_restore_ask(restore, &(HaQuestion){.database = database, .script = script, .read_only = true},
-								  fault);
 	char *names;
-	int count;
+	int count = (int) strtol(answer, &names, 10);
 
-	restore->heap_us += ha_clock_now().mono_us - began_us;
-	if (answer == NULL)
-		return false;
-	count = (int) strtol(answer, &names, 10);
 	restore->unindexed += count;
 	if (count > 0)
 		ha_repository_say(restore->plan->catalog->repository,
 						  "tables in database %s without a B-tree index, in which only vacuumed pages are checked "
 						  "for loss:%s",
 						  database, names);
-	free(answer);
-	return true;
+}
+
+bool
+ha_drill_check_heap(HaRestore *restore, const char *databases, HaFault *fault)
+{
+	HaUs began_us = ha_clock_now().mono_us;
+	HaQuestion question = {.script = script, .read_only = true};
+	bool ok = ha_restore_ask_each(restore, question, databases, count_unindexed, fault);
+
+	restore->heap_us = ha_clock_now().mono_us - began_us;
+	return ok;
 }

@@ -9,7 +9,7 @@
 
 #include "backup/restore.h"
 
-/* Of one database of an open server, with pageinspect installed. A lasting fault names the table. */
-extern bool ha_drill_check_heap(HaRestore *restore, const char *database, HaFault *fault);
+/* Of a list of databases of an open server, with pageinspect installed. A lasting fault names the table. */
+extern bool ha_drill_check_heap(HaRestore *restore, const char *databases, HaFault *fault);
 
 #endif

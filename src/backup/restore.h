@@ -107,6 +107,12 @@ extern bool ha_restore_client(HaRestore *restore, const HaQuestion *question, in
 /* Its output, without the last line's end; to be freed. NULL with a fault. */
 extern char *ha_restore_ask(HaRestore *restore, const HaQuestion *question, HaFault *fault);
 
+typedef void (*HaAnswerTaker)(HaRestore *restore, const char *database, const char *answer);
+
+/* Asks in each database of such a list as below, two at a time, until one fails. `take` may be NULL. */
+[[nodiscard]] extern bool
+ha_restore_ask_each(HaRestore *restore, HaQuestion question, const char *all, HaAnswerTaker take, HaFault *fault);
+
 /* Each name ends with a zero byte, and an empty name ends the list. The list is to be freed, and NULL with a fault. */
 extern char *ha_restore_list_databases(HaRestore *restore, HaFault *fault);
 

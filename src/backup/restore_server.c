@@ -26,6 +26,7 @@
 #define GRACE_US (5000 * HA_US_PER_MS)
 #define OUTPUT_BYTES_MAX ((size_t) 1 << 20)
 #define NAMES_BYTES_MAX ((size_t) 64 << 20)
+#define ASKED_AT_ONCE 2
 #define PREPARED_MIN 500
 #define LOCKS_MIN 64
 #define CONF_SIZE 4096
@@ -336,8 +337,8 @@ ha_restore_close(HaRestore *restore)
 
 /* The server is not trusted, so its clients are confined as well. They find its socket in the directory they begin in.
  */
-bool
-ha_restore_client(HaRestore *restore, const HaQuestion *question, int output, HaFault *fault)
+static void
+begin_client(const HaRestore *restore, const HaQuestion *question, int output, HaTask *task)
 {
 	HaPath work = ha_path("%s/" HA_RESTORE_WORK, restore->data.text);
 	HaPath user = ha_path("PGUSER=%s", role_of(restore, question->by_reader).text);
@@ -363,34 +364,104 @@ ha_restore_client(HaRestore *restore, const HaQuestion *question, int output, Ha
 						.input = question->script,
 						.directory = work.text,
 						.cell = restore->confined ? &cell : NULL};
-	HaTask task;
-	bool ended;
 
-	ha_task_begin(&task, restore->plan->catalog->repository->programs, &job, output);
-	ended = ha_restore_await(restore, &task, task.child.began_us, fault);
-	restore->client_exit_code = task.end.exit_code;
-	if (!ended || ha_task_succeeded(&task, fault))
+	ha_task_begin(task, restore->plan->catalog->repository->programs, &job, output);
+}
+
+static bool
+end_client(HaRestore *restore, HaTask *task, HaFault *fault)
+{
+	bool ended = ha_restore_await(restore, task, task->child.began_us, fault);
+
+	restore->client_exit_code = task->end.exit_code;
+	if (!ended || ha_task_succeeded(task, fault))
 		return ended;
 	if (!ha_task_runs(&restore->server, DYING_US))
 		return blame_end(restore, &restore->server, fault);
-	fault->lasting = task.end.exit_code > 0 && task.end.exit_code != 127 && has_room(restore);
+	fault->lasting = task->end.exit_code > 0 && task->end.exit_code != 127 && has_room(restore);
 	return false;
+}
+
+bool
+ha_restore_client(HaRestore *restore, const HaQuestion *question, int output, HaFault *fault)
+{
+	HaTask task;
+
+	begin_client(restore, question, output, &task);
+	return end_client(restore, &task, fault);
+}
+
+typedef struct Asking
+{
+	const char *database;
+	HaTask task;
+	int output;
+} Asking;
+
+static void
+begin_asking(const HaRestore *restore, const HaQuestion *question, Asking *asking)
+{
+	asking->database = question->database;
+	asking->output = memfd_create("rows", MFD_CLOEXEC);
+	begin_client(restore, question, asking->output, &asking->task);
+}
+
+static char *
+end_asking(HaRestore *restore, Asking *asking, HaFault *fault)
+{
+	char *text = NULL;
+	size_t length = 0;
+
+	if (end_client(restore, &asking->task, fault) &&
+		(text = ha_files_read(ha_path("/proc/self/fd/%d", asking->output).text, OUTPUT_BYTES_MAX, &length)) == NULL)
+		ha_fault(fault, NULL, "could not read the query result: %s", strerror(errno));
+	if (length > 0 && text != NULL && text[length - 1] == '\n')
+		text[length - 1] = '\0';
+	close(asking->output);
+	return text;
 }
 
 char *
 ha_restore_ask(HaRestore *restore, const HaQuestion *question, HaFault *fault)
 {
-	int output = memfd_create("rows", MFD_CLOEXEC);
-	char *text = NULL;
-	size_t length = 0;
+	Asking asking;
 
-	if (ha_restore_client(restore, question, output, fault) &&
-		(text = ha_files_read(ha_path("/proc/self/fd/%d", output).text, OUTPUT_BYTES_MAX, &length)) == NULL)
-		ha_fault(fault, NULL, "could not read the query result: %s", strerror(errno));
-	if (length > 0 && text != NULL && text[length - 1] == '\n')
-		text[length - 1] = '\0';
-	close(output);
-	return text;
+	begin_asking(restore, question, &asking);
+	return end_asking(restore, &asking, fault);
+}
+
+bool
+ha_restore_ask_each(HaRestore *restore, HaQuestion question, const char *all, HaAnswerTaker take, HaFault *fault)
+{
+	Asking asking[ASKED_AT_ONCE];
+	int begun = 0;
+	int ended = 0;
+	bool ok = true;
+
+	while (ended < begun || (ok && all[0] != '\0'))
+	{
+		Asking *oldest = &asking[ended % ASKED_AT_ONCE];
+		char *answer;
+
+		for (; ok && all[0] != '\0' && begun - ended < ASKED_AT_ONCE; all += strlen(all) + 1)
+		{
+			question.database = all;
+			begin_asking(restore, &question, &asking[begun++ % ASKED_AT_ONCE]);
+		}
+		ended++;
+		if (!ok)
+		{
+			ha_task_stop(&oldest->task, SIGKILL, 0);
+			close(oldest->output);
+			continue;
+		}
+		answer = end_asking(restore, oldest, fault);
+		ok = answer != NULL;
+		if (ok && take != NULL)
+			take(restore, oldest->database, answer);
+		free(answer);
+	}
+	return ok;
 }
 
 char *

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -13,7 +14,6 @@
 #include "common/task.h"
 #include "common/pure/text.h"
 
-#define ARGUMENTS_MAX 1024
 #define TURN_MS 10
 #define FLUSH_EVERY_US (1000 * HA_US_PER_MS)
 #define GRACE_US (2000 * HA_US_PER_MS)
@@ -21,13 +21,21 @@
 void
 ha_task_begin(HaTask *task, const char *programs, const HaProcessJob *job, int output)
 {
-	const char *argv[ARGUMENTS_MAX + 1] = {NULL};
+	size_t count = 1;
+	const char **argv;
 	char program[PATH_MAX];
 	HaProcessJob resolved = *job;
 
 	*task = (HaTask){.name = job->argv[0], .child.began_us = ha_clock_now().mono_us, .end.exit_code = -1};
-	for (int i = 0; i < ARGUMENTS_MAX && job->argv[i] != NULL; i++)
-		argv[i] = job->argv[i];
+	while (job->argv[count] != NULL)
+		count++;
+	argv = calloc(count + 1, sizeof(char *));
+	if (argv == NULL)
+	{
+		snprintf(task->end.tail, sizeof(task->end.tail), "%s", strerror(errno));
+		return;
+	}
+	memcpy(argv, job->argv, count * sizeof(char *));
 	if (argv[0][0] != '/' && ha_files_path(program, programs, argv[0]))
 		argv[0] = program;
 	resolved.argv = argv;
@@ -39,6 +47,7 @@ ha_task_begin(HaTask *task, const char *programs, const HaProcessJob *job, int o
 		snprintf(task->end.tail, sizeof(task->end.tail), "%s", strerror(errno));
 		close(task->output);
 	}
+	free((void *) argv);
 }
 
 uint64_t
