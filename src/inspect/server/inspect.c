@@ -22,6 +22,7 @@
 #include "common/clock.h"
 #include "runtime/server/catalog_version.h"
 #include "runtime/server/embedded/embedded.h"
+#include "runtime/server/shmem.h"
 #include "runtime/server/sql_function.h"
 #include "runtime/server/words.h"
 #include "utils/acl.h"
@@ -148,6 +149,8 @@ put_error(FunctionCallInfo fcinfo, const Check *check, ErrorData *error, const c
 {
 	if (ha_limit_was(error))
 		put_not_checked(fcinfo, check, late);
+	else if (ha_shmem_was_missing(error) && !ha_catalog_needs_update())
+		put_not_checked(fcinfo, check, ha_msg("check.not_preloaded", NULL, NULL));
 	else
 		put_not_checked(fcinfo, check,
 						ha_msg("check.failed",

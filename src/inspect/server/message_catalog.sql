@@ -124,6 +124,7 @@ AS $catalog$ SELECT jsonb_object_agg(code, jsonb_build_object('en', en, 'zh', zh
 ('check.timeout', 'not checked because it took longer than its limit of %s s', '未能检查：超过了 %s 秒的时限'),
 ('check.total_timeout', 'not checked because the inspection reached its limit of %s s',
 	'未能检查：巡检已达到 %s 秒的总时限'),
+('check.not_preloaded', 'needs pg_haops in shared_preload_libraries', '需要把 pg_haops 加入 shared_preload_libraries'),
 ('check.no_privilege', 'not checked because this role lacks pg_monitor', '未能检查：该角色没有 pg_monitor 权限'),
 ('check.primary_only', 'not checked because this server is a standby: run the inspection on the primary',
 	'未能检查：本服务器是备库，请在主库上执行'),

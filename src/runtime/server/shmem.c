@@ -171,13 +171,23 @@ ha_shmem_install(const HaShmemPart *const *parts, void (*started)(void))
 	HA_HOOK_INSTALL(shmem_startup_hook, start_shmem, prev_shmem_startup_hook);
 }
 
+/* Other libraries that are not preloaded raise the same SQLSTATE, so our error also names the condition that failed. */
+#define PRELOAD_CONDITION "pg_haops_preloaded"
+
 void
 ha_shmem_require(void)
 {
 	if (ha_shmem == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("pg_haops is not loaded"),
-				 errhint("Add \"pg_haops\" to shared_preload_libraries, and restart.")));
+				 errhint("Add \"pg_haops\" to shared_preload_libraries, and restart."),
+				 err_generic_string(PG_DIAG_CONSTRAINT_NAME, PRELOAD_CONDITION)));
+}
+
+bool
+ha_shmem_was_missing(const ErrorData *error)
+{
+	return error->constraint_name != NULL && strcmp(error->constraint_name, PRELOAD_CONDITION) == 0;
 }
 
 /* ---- Latches ---- */

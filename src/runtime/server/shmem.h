@@ -118,6 +118,9 @@ extern void ha_shmem_install(const HaShmemPart *const *parts, void (*started)(vo
 /* For functions of SQL: raises one clear error unless the library was preloaded. */
 extern void ha_shmem_require(void);
 
+/* This function tells whether a caught error is that of ha_shmem_require(). */
+extern bool ha_shmem_was_missing(const ErrorData *error);
+
 /* ---- Reading, in any process ---- */
 
 /* False (and all zero) when the ha worker has not published anything yet. */

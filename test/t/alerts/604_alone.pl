@@ -60,7 +60,10 @@ like(join('', $cluster->run(qw(psql -X -d postgres -h), $cluster->dir, '-p', $cl
 like(join('', $cluster->run(qw(psql -X -d template1 -h), $cluster->dir, '-p', $cluster->node('n1')->{port},
 	'-c', 'BEGIN; CREATE EXTENSION pg_haops', '-c', "SELECT * FROM haops.$_")), qr/WARNING.*shared_preload_libraries/s,
 	"so does $_") for 'monitor', 'cache_hit', 'statement_activity()', 'slow_statements';
-like(join('', $cluster->run(qw(psql -X -d template1 -h), $cluster->dir, '-p', $cluster->node('n1')->{port},
-	'-c', 'BEGIN; CREATE EXTENSION pg_haops', '-c', 'SELECT * FROM haops.inspect()')),
-	qr/not checked.*unused_indexes.*no samples|unused_indexes.*not checked.*no samples/, 'and the inspection');
+my $inspection = join '',
+  $cluster->run(qw(psql -XAt -d template1 -h), $cluster->dir, '-p', $cluster->node('n1')->{port},
+	'-c', 'BEGIN; CREATE EXTENSION pg_haops', '-c', 'SELECT "check", severity, finding FROM haops.inspect()');
+like($inspection, qr/^$_\|not checked\|needs pg_haops in shared_preload_libraries$/m, "and the check $_")
+  for qw(unused_indexes fence);
+unlike($inspection, qr/because of an error/, 'which is no error');
 done_testing();

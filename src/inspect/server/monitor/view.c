@@ -26,10 +26,10 @@ HA_SQL_FUNCTION(ha_api_monitor_databases);
 HA_SQL_FUNCTION(ha_api_monitor_installed);
 
 static void
-tell_unloaded(int level)
+warn_if_unloaded(void)
 {
 	if (ha_shmem == NULL)
-		ereport(level, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+		ereport(WARNING, errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("pg_haops is not in shared_preload_libraries: no samples are taken"),
 				errhint("Add pg_haops to shared_preload_libraries, and restart the server."));
 }
@@ -37,7 +37,9 @@ tell_unloaded(int level)
 Datum
 ha_api_needs_samples(PG_FUNCTION_ARGS)
 {
-	tell_unloaded(PG_GETARG_BOOL(0) ? ERROR : WARNING);
+	if (PG_GETARG_BOOL(0))
+		ha_shmem_require();
+	warn_if_unloaded();
 	PG_RETURN_BOOL(true);
 }
 
@@ -81,7 +83,7 @@ ha_api_monitor(PG_FUNCTION_ARGS)
 	HaDutyRuns *runs = palloc(sizeof(HaDutyRuns));
 
 	InitMaterializedSRF(fcinfo, 0);
-	tell_unloaded(WARNING);
+	warn_if_unloaded();
 	for (HaDuty duty = 0; ha_shmem != NULL && ha_duty_is_recorded(duty); duty++)
 		put_recorded(fcinfo, duty);
 	if (ha_shmem == NULL || !ha_box_read(&ha_inspect_shmem->duties_box, ha_inspect_shmem->duties, runs, sizeof(*runs)))
