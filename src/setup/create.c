@@ -27,6 +27,8 @@
 #include "common/mac.h"
 #include "common/process.h"
 #include "pgtools/login.h"
+#include "pgtools/member_query.h"
+#include "pgtools/schema.h"
 #include "setup/advertised.h"
 #include "manager/server.h"
 #include "setup/create.h"
@@ -546,6 +548,23 @@ ha_create_make(HaCreate *plan, HaFault *fault)
 	return ok;
 }
 
+/* This function only chooses a piece of advice, so a question that fails counts as a no. */
+static bool
+finds_extension(const HaCreate *plan)
+{
+	char home[HA_DATABASE_NAME_SIZE];
+	char version[HA_STATUS_SOFTWARE_SIZE];
+	HaMemberLogin login = {&plan->key, &plan->member, "pg_haops", .limit_us = ASK_US};
+
+	if (!ha_pgconn_value(ha_member_login(&login), HA_SQL(HA_SCHEMA_HOME_SQL), home, sizeof(home), HA_FAULT_IGNORED))
+		return false;
+	login.database = home;
+	if (!ha_pgconn_value(ha_member_login(&login), HA_SQL(HA_SCHEMA_VERSION_SQL), version, sizeof(version),
+						 HA_FAULT_IGNORED))
+		return false;
+	return version[0] != '\0';
+}
+
 bool
 ha_create_start(HaCreate *plan, HaFault *fault)
 {
@@ -556,5 +575,6 @@ ha_create_start(HaCreate *plan, HaFault *fault)
 	ok = ha_launch_member(&plan->local, plan->running.log, plan->given->service, fault) &&
 		ha_launch_await(&plan->local, &contact, plan->member.id, true, START_US, fault);
 	ha_contact_end(&contact);
+	plan->has_extension = ok && finds_extension(plan);
 	return ok;
 }

@@ -58,6 +58,7 @@ typedef struct HaCreate
 	bool slots_unlimited; /* until now */
 	HaRunning running;
 	HaStandbys standbys;
+	bool has_extension; /* Only ha_create_start() finds this out. */
 } HaCreate;
 
 extern bool ha_create_become_owner(HaCreate *plan, HaFault *fault);

@@ -270,8 +270,8 @@ ha_cmd_create(int argc, char **argv)
 		ha_command_say("start the server as usual; it will accept writes as soon as it becomes the leader");
 	if (given.start && !given.service)
 		ha_server_tell_unmanaged(&plan.local);
-	if (!given.origin.is_restored)
-		ha_command_say("to add views and alerts, run CREATE EXTENSION pg_haops");
+	if (!given.origin.is_restored && !plan.has_extension)
+		ha_command_say("for views and alerts, run CREATE EXTENSION IF NOT EXISTS pg_haops");
 	tell_commands(&plan);
 	return HA_EXIT_OK;
 }

@@ -32,7 +32,11 @@ subtest 'refusals change nothing' => sub {
 };
 
 subtest 'create' => sub {
-	like(command(@create, '--restart'),
+	$cluster->sql('n1', 'CREATE EXTENSION IF NOT EXISTS pg_haops');
+	my $said = command(@create, '--restart');
+
+	unlike($said, qr/CREATE EXTENSION/, 'it does not advise the extension that the server has');
+	like($said,
 		qr/^0\|.* join .*--restart.* witness .*(?:no service manager will restart|another service manager restarts)/s,
 		'it prints the next commands, and says that there is no service');
 	cmp_ok($cluster->sql('n1', 'SHOW max_worker_processes'), '>', $cluster->sql('n2', 'SHOW max_worker_processes'),
