@@ -48,9 +48,19 @@ static const struct
 	 "（持续了 %s，编号 %s）"},
 };
 
+/* An event has its detail on a second line. That break is our own, so it becomes a space; any other is escaped. */
 static void
-add_foreign(HaText *text, const char *words)
+add_description(HaText *text, const HaNotification *alert)
 {
+	const char *words = alert->description;
+	size_t first_line = strcspn(words, "\n");
+
+	if (alert->kind == HA_NOTIFICATION_EVENT && words[first_line] != '\0')
+	{
+		ha_text_add_foreign(text, words, first_line);
+		ha_text_add(text, " ");
+		words += first_line + 1;
+	}
 	ha_text_add_foreign(text, words, strlen(words));
 }
 
@@ -164,7 +174,8 @@ add_advice(HaCard *card, const HaNotification *alert)
 	HaText text = ha_text(card->detail, sizeof(card->detail));
 	bool over = ha_notification_is_over(alert);
 
-	add_foreign(&text, over ? "" : alert->description);
+	if (!over)
+		add_description(&text, alert);
 	for (uint32_t i = 0; i < alert->label_count && card->field_count < HA_CARD_FIELDS_MAX - 2; i++)
 	{
 		if (alert->kind != HA_NOTIFICATION_EVENT && strstr(alert->summary, alert->label[i].value) == NULL &&
@@ -200,7 +211,8 @@ add_cause(HaText *line, const HaNotificationBatch *batch, const HaNotification *
 		return;
 	remedy = remedy < room / 2 ? remedy : 0;
 	text = ha_text(bytes, room - remedy - 20);
-	add_foreign(&text, strcmp(alert->description, first->description) != 0 ? alert->description : "");
+	if (strcmp(alert->description, first->description) != 0)
+		add_description(&text, alert);
 	ha_text_add(line, text.length > 0 ? " " : "");
 	ha_text_add(line, bytes);
 	ha_text_add(line, text.cut ? "…" : "");

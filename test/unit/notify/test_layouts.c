@@ -427,6 +427,24 @@ test_link_to_the_page(void **state)
 	assert_string_equal(alert->link, "");
 }
 
+static void
+test_detail_of_grouped_events(void **state)
+{
+	(void) state;
+	begin(HA_CHANNEL_FEISHU, 2, "x");
+	for (int i = 0; i < 2; i++)
+	{
+		HaNotification *event = &batch.notification[i];
+
+		event->kind = HA_NOTIFICATION_EVENT;
+		snprintf(event->summary, sizeof(event->summary), "a drill");
+		snprintf(event->description, sizeof(event->description), "It passed.\ndetail %d\nforeign", i);
+	}
+	ha_card_of_batch(&card, &batch, &(HaCardContext){.cluster = "prod"});
+	assert_string_equal(card.detail, "It passed. detail 0\\nforeign");
+	assert_non_null(strstr(card.line[1], "It passed. detail 1\\nforeign"));
+}
+
 int
 main(void)
 {
@@ -434,6 +452,7 @@ main(void)
 		cmocka_unit_test(test_sizes),
 		cmocka_unit_test(test_foreign_text_is_text),
 		cmocka_unit_test(test_link_to_the_page),
+		cmocka_unit_test(test_detail_of_grouped_events),
 		cmocka_unit_test(test_mail_headers),
 		cmocka_unit_test(test_dingtalk_signature),
 		cmocka_unit_test(test_stamp_of_the_attempt),
