@@ -12,7 +12,7 @@ use Prober;
 
 use constant SETTINGS => "shared_preload_libraries = 'pg_stat_statements, pgaudit, pg_cron, pg_haops'\n"
   . "pgaudit.log = 'write, ddl'\ncron.use_background_workers = on\nmax_worker_processes = 32\n";
-use constant { GROWTH_SHARE => 0.25, GROWTH_KB => 1024 };
+use constant { GROWTH_SHARE => 0.25, GROWTH_KB => 1024, SAMPLES_IN_A_THIRD_MIN => 3 };
 
 sub new
 {
@@ -118,16 +118,23 @@ sub judge_crashes
 	return @crashes;
 }
 
-# The medians of the first and of the last third of the rounds are compared.
+# The medians of the first and of the last third of the rounds are compared. A process that was seldom seen is
+# short-lived, and one sample of it at a busy moment would decide its median.
 sub judge_memory
 {
 	my ($self, $report) = @_;
 	my @grown;
 
-	for my $kind (grep { @{ $self->{memory}{$_} } >= 3 } sort keys %{ $self->{memory} })
+	for my $kind (sort keys %{ $self->{memory} })
 	{
 		my @kb = @{ $self->{memory}{$kind} };
 		my $third = int(@kb / 3);
+
+		if ($third < SAMPLES_IN_A_THIRD_MIN)
+		{
+			$report->('%s: not judged, because it was seen in only %d rounds', $kind, scalar @kb);
+			next;
+		}
 		my ($first, $last) = map { (sort { $a <=> $b } @$_)[ $third / 2 ] } [ @kb[ 0 .. $third - 1 ] ],
 		  [ @kb[ -$third .. -1 ] ];
 
