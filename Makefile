@@ -127,7 +127,7 @@ else
 all install uninstall: no-server
 no-server:
 	@echo "pg_haops: no PostgreSQL server development files found by $(PG_CONFIG)." \
-		"Run test/setup build, or say PG_CONFIG=/path/to/pg_config." >&2
+		"Run make deps, or say PG_CONFIG=/path/to/pg_config." >&2
 	@exit 1
 clean:
 	rm -rf $(EXTRA_CLEAN) $(DATA_built) pg_haops.so
@@ -278,8 +278,11 @@ endif
 # The demo, the packages, and the rest
 # --------------------------------------------------------------------------------------------------
 
-.PHONY: deb demo demo-stop help version FORCE
+.PHONY: deb demo demo-stop deps help version FORCE
 FORCE:
+
+deps:
+	@test/setup build
 
 demo:
 	@demo/run check
@@ -298,6 +301,7 @@ version:
 	@echo $(HA_VERSION)
 
 help:
+	@echo 'make deps                  installs what the build needs, with apt-get'
 	@echo 'make                       the library, the extension, the program'
 	@echo 'make install               into the PostgreSQL that PG_CONFIG names (DESTDIR= works)'
 	@echo 'make demo, make demo-stop  a cluster on this machine that fails over before your eyes; remove it'
