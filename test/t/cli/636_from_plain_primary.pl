@@ -6,7 +6,7 @@ use HaBackup;
 
 my $cluster = HaOps->plain;
 my $dir = $cluster->dir;
-my $manual = HaBackup::read_file(File::Basename::dirname(__FILE__) . '/../../../docs/migration.md');
+my $manual = HaBackup::read_file(File::Basename::dirname(__FILE__) . '/../../../docs/reference/migration.md');
 my ($section) = $manual =~ /^## From a server without pg_haops\n(.*?)^## /ms;
 my ($make_standby, $create, $follow, $join) = $section =~ /^ *```sh\n(.*?)^ *```/msg;
 my %node = map { $_ => $cluster->add_node($_) } qw(first second);
