@@ -41,7 +41,9 @@ my $file = $cluster->sql('n1', "CREATE TABLE t AS SELECT generate_series(1, 5); 
 $cluster->stop('n1');
 type('first', $create);
 type('second', $follow);
-$cluster->until_streaming('second', 'first');
+
+# A standby is shown as streaming while it still reads an old timeline, from which it cannot join.
+$cluster->until_replayed('first', 'second');
 my $inode = (stat $cluster->data('second') . "/$file")[1];
 type('second', $join);
 $cluster->sql('first', 'INSERT INTO t VALUES (6)');
