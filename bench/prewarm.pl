@@ -6,10 +6,12 @@ use warnings;
 use Getopt::Long;
 use HaOps;
 use JSON::PP;
+use List::Util qw(max);
 
 my $SECONDS = 5;
 my $SETTLE_S = 60;    # This is the time between the standby's start and the failover, for both settings.
 my $MB_FOR_SCALE = 20;
+my $WARM_RUNS = 3;    # A disturbed run before the fault would flatter the ratio, so the best one counts.
 
 my ($scale, $rounds, $json) = (100, 1);
 GetOptions('scale=i' => \$scale, 'rounds=i' => \$rounds, json => \$json) or exit 2;
@@ -66,11 +68,11 @@ sub measure
 	$cluster->sql($leader, q{SELECT pg_prewarm('pgbench_accounts'), pg_prewarm('pgbench_accounts_pkey')});
 	start_cold($setting);
 	read_rate($SETTLE_S, '-R', 200);
-	my $warm = read_rate($SECONDS);
+	my $warm = max(map { read_rate($SECONDS) } 1 .. $WARM_RUNS);
 	hand_over($fault);
 	push @{ $shares{"${fault}_$setting"} }, read_rate($SECONDS) / $warm;
-	printf STDERR "%s, prewarm %s: %.2f of %.0f reads a second\n", $fault, $setting, $shares{"${fault}_$setting"}[-1],
-	  $warm;
+	printf STDERR "%s of %s, prewarm %s: %.2f of %.0f reads a second\n", $fault, $standby, $setting,
+	  $shares{"${fault}_$setting"}[-1], $warm;
 	$cluster->start($standby) if $fault eq 'kill';
 	$cluster->until_streaming($standby, $leader);
 	return;
@@ -79,9 +81,12 @@ sub measure
 pgbench(qw(-i -q -I dtGvp -s), $scale);
 $cluster->sql($leader, $_) for 'CREATE EXTENSION pg_prewarm', 'CHECKPOINT';
 $cluster->until_replayed($leader, $standby);
-for my $fault ((qw(switchover kill)) x $rounds)
+
+# In this order each node leads once with each setting, so a slower node favours neither.
+for (1 .. $rounds)
 {
-	measure($fault, $_) for qw(off on);
+	measure('switchover', $_) for qw(on off);
+	measure('kill', $_) for qw(off on);
 }
 my %result = map { ("${_}_ratio" => 0 + sprintf('%.2f', median(@{ $shares{$_} }))) } keys %shares;
 print $json ? JSON::PP->new->canonical->encode(\%result) . "\n" : map { "$_ $result{$_}\n" } sort keys %result;
