@@ -2,7 +2,8 @@
  * slowdown_statement.c: says why a statement is slow; see slowdown.h.
  *
  * The cause is the step that has taken the time in its watched runs. A change of its generic plan, and DDL, are told
- * only if they came before the slowdown, and only DDL on the table of that step. So a repair is never blamed.
+ * only if they came before the slowdown, and only DDL on the table of that step. So a repair is never blamed, and
+ * neither is a plan under which the calls were fast.
  */
 #include <math.h>
 #include <stdio.h>
@@ -27,6 +28,15 @@ typedef struct Course
 	double slow_us;		/* A call took so long in that sample. */
 	bool has_recovered;
 } Course;
+
+/* These moments tell which change of the plan belongs to the slowdown. */
+typedef struct Timeline
+{
+	int64_t fast_ms;	   /* The calls were still fast after this. */
+	int64_t onset_ms;	   /* They were slow by then. */
+	int64_t still_slow_ms; /* The newest slow run began here; 0 = there is none. */
+	int64_t until_ms;	   /* A later plan is no origin. */
+} Timeline;
 
 /* The rows have the id 0 if there is no such plan. */
 typedef struct Plans
@@ -82,31 +92,70 @@ read_course(HaSearch *search, const char *database, int64_t id)
 	return course;
 }
 
+/* This function returns the start of the last sample before the onset whose calls took far less than `slow_us`. */
+static int64_t
+last_fast_ms(HaSearch *search, const char *database, int64_t id, int64_t onset_ms, double slow_us)
+{
+	HaActivityQuery query = {.from_ms = search->well_ms, .to_ms = onset_ms, .ids = &id, .id_count = 1, .step_ms = 1};
+	HaRows rows = ha_figures_read_statements(search, query, 0, HA_ACTIVITY_BY_ID);
+	int64_t fast_ms = search->well_ms;
+
+	for (uint32_t i = 0; i < rows.count; i++)
+	{
+		HaActivityRow sample = ha_activity_table_row(rows.table, i);
+		double calls = (double) sample.value[HA_STATEMENT_CALLS];
+		double total_us = (double) sample.value[HA_STATEMENT_TOTAL_NS] / 1000;
+
+		if (ha_figures_is_toplevel(&sample, database) && sample.id + rows.longest_ms < onset_ms &&
+			WORSE_FACTOR * total_us < slow_us * calls)
+			fast_ms = MAX(fast_ms, sample.id);
+	}
+	return fast_ms;
+}
+
 /* ---- Generic plans ---- */
 
-/* This finds the first change since all was well. A statement that could not be planned has no plan to compare. */
+static bool
+is_same_shape(const HaActivityRow *plan, const HaActivityRow *other)
+{
+	return strcmp(plan->label[HA_PLAN_SHAPE], other->label[HA_PLAN_SHAPE]) == 0;
+}
+
+/* A migration can change a plan twice within seconds. The second plan is no repair if calls were slow under it. */
+static bool
+supersedes(const HaActivityRow *plan, const HaActivityRow *changed, const Timeline *timeline)
+{
+	return changed->value[HA_PLAN_AT_MS] < timeline->onset_ms && !is_same_shape(plan, changed) &&
+		plan->value[HA_PLAN_AT_MS] <= timeline->still_slow_ms;
+}
+
+/* A statement that could not be planned has no plan to compare. */
 static Plans
-read_plans(HaSearch *search, const char *database, int64_t id, int64_t until_ms)
+read_plans(HaSearch *search, const char *database, int64_t id, const Timeline *timeline)
 {
 	HaActivityQuery query = {.kind = HA_ACTIVITY_PLANS,
 							 .from_ms = search->well_ms - PLAN_LASTS_MS,
-							 .to_ms = until_ms,
+							 .to_ms = timeline->until_ms,
 							 .ids = &id,
 							 .id_count = 1};
 	HaRows rows = ha_search_read(search, query, UINT32_MAX, HA_PLAN_AT_MS);
 	Plans plans = {0};
 
-	for (uint32_t i = rows.count; i-- > 0 && plans.changed.id == 0;)
+	for (uint32_t i = rows.count; i-- > 0;)
 	{
 		HaActivityRow plan = ha_activity_table_row(rows.table, i);
 		const HaActivityRow *before = &plans.before;
 
 		if (strcmp(plan.label[HA_LABEL_DATABASE], database) != 0 || plan.label[HA_PLAN_STEPS][0] == '\0' ||
-			plan.value[HA_PLAN_AT_MS] > until_ms ||
+			plan.value[HA_PLAN_AT_MS] > timeline->until_ms ||
 			(before->id != 0 && strcmp(plan.label[HA_LABEL_USER], before->label[HA_LABEL_USER]) != 0))
 			continue;
-		if (before->id != 0 && plan.value[HA_PLAN_AT_MS] > search->well_ms &&
-			strcmp(plan.label[HA_PLAN_SHAPE], before->label[HA_PLAN_SHAPE]) != 0)
+		if (plans.changed.id != 0)
+		{
+			if (supersedes(&plan, &plans.changed, timeline))
+				plans = (Plans){.before = plans.changed, .changed = plan};
+		}
+		else if (before->id != 0 && plan.value[HA_PLAN_AT_MS] > timeline->fast_ms && !is_same_shape(&plan, before))
 			plans.changed = plan;
 		else
 			plans.before = plan;
@@ -256,6 +305,8 @@ find_cause(HaSearch *search, const char *database, int64_t id, bool has_slowed, 
 	int64_t slow_by_ms = search->period.to_ms;
 	int64_t first_run_ms = search->period.to_ms;
 	double least_us = 0;
+	double slow_us = course.slow_us;
+	Timeline timeline = {0};
 	bool is_known = false;
 	HaActivityRow run;
 	Plans plans;
@@ -267,10 +318,17 @@ find_cause(HaSearch *search, const char *database, int64_t id, bool has_slowed, 
 	/* Canceled calls are in no sample. */
 	if (course.slow_by_ms != 0 && !run.value[HA_RUN_CANCELED])
 		slow_by_ms = course.slow_by_ms;
-	plans = read_plans(search, database, id, MIN(slow_by_ms, first_run_ms + SAMPLE_MS) + PLANNING_MS);
 	if (run.id != 0)
+	{
 		is_known = ha_say_run(&run, cause);
-	say_origin(search, database, MIN(slow_by_ms, first_run_ms), &run, &plans, cause);
+		slow_us = (double) run.value[HA_RUN_TOTAL_US];
+		timeline.still_slow_ms = run.value[HA_RUN_AT_MS] - run.value[HA_RUN_TOTAL_US] / 1000;
+	}
+	timeline.onset_ms = MIN(slow_by_ms, first_run_ms);
+	timeline.until_ms = MIN(slow_by_ms, first_run_ms + SAMPLE_MS) + PLANNING_MS;
+	timeline.fast_ms = last_fast_ms(search, database, id, timeline.onset_ms, slow_us);
+	plans = read_plans(search, database, id, &timeline);
+	say_origin(search, database, timeline.onset_ms, &run, &plans, cause);
 	if (run.id == 0 && !cause->plan_changed)
 		ha_say(cause, "No slow call could be watched.", "未能实测到慢的调用。", NULL);
 	if (!is_known && !cause->plan_changed)

@@ -137,9 +137,12 @@ subtest 'one error does not hide another' => sub {
 };
 
 subtest 'a statement that times out' => sub {
-	$story->sql('DROP INDEX late_customer; INSERT INTO late SELECT 7, md5(g::text) FROM generate_series(1, 50000) g');
-	like(card(qr/error 57014/), qr/Now: Seq Scan on late.*DROP INDEX late_customer.*To run CREATE INDEX/s,
-		'its error has the cause and the cure');
+	# The other index reads more blocks, so its plan is recorded at once. It is still fast enough.
+	$story->sql('CREATE INDEX late_other ON late ((length(note)), customer); DROP INDEX late_customer');
+	$story->until_sql("SELECT count(*) > 0 FROM haops.plan_history() WHERE plan ~ 'late_other'", 'a harmless plan');
+	$story->sql('DROP INDEX late_other; INSERT INTO late SELECT 7, md5(g::text) FROM generate_series(1, 50000) g');
+	like(card(qr/error 57014/), qr/Now: Seq Scan on late.*DROP INDEX late_other.*To run CREATE INDEX/s,
+		'its error has the cause and the cure, not an earlier change of its plan');
 	kill 'TERM', @loads;
 	$story->sql('UPDATE haops.alert_rule SET enabled = false');
 };

@@ -109,6 +109,8 @@ collect(HaInboxEntry *report, int64 count, int64 now_ms)
 	report->id = ha_variants_id(report->id);
 	if (report->sqlerrcode == ERRCODE_QUERY_CANCELED)
 		ha_plans_note_unfinished(&(HaPlanKey){report->id, report->user, report->database}, PG_INT32_MAX);
+	if (report->kind == HA_ACTIVITY_DDL)
+		ha_plans_note_ddl(report->database);
 	if (collected == NULL)
 		begin_interval();
 	entry = hash_search(collected, report, HASH_FIND, NULL);

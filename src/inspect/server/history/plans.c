@@ -46,6 +46,7 @@ typedef struct Statement
 	int false_alarms;	   /* Each early plan with an unchanged shape doubles the wait for the next early one. */
 	bool due;
 	bool early;
+	bool follows_ddl; /* Its database has had DDL since it was last planned. */
 	uint64 shape;
 	int64 stored_day;
 } Statement;
@@ -132,13 +133,34 @@ schedule(Statement *statement)
 }
 
 void
+ha_plans_note_ddl(Oid database)
+{
+	Statement *statement;
+	HASH_SEQ_STATUS seq;
+
+	if (followed == NULL)
+		return;
+	hash_seq_init(&seq, followed);
+	while ((statement = hash_seq_search(&seq)) != NULL)
+		statement->follows_ddl |= statement->key.database == database;
+}
+
+/* A migration can change a plan again before the next sample. */
+static bool
+may_plan_again(const Statement *statement)
+{
+	if (statement->follows_ddl && statement->false_alarms == 0)
+		return true;
+	return sample_number - statement->planned_sample >= UINT64CONST(1) << statement->false_alarms;
+}
+
+void
 ha_plans_note_unfinished(const HaPlanKey *key, int64 running_ms)
 {
 	Statement *statement = find(key);
 
 	if (statement == NULL || statement->text == NULL || statement->text[0] == '\0' ||
-		(double) running_ms * 1e6 <= SLOWDOWN_FACTOR * statement->planned_ns ||
-		sample_number - statement->planned_sample < UINT64CONST(1) << statement->false_alarms)
+		(double) running_ms * 1e6 <= SLOWDOWN_FACTOR * statement->planned_ns || !may_plan_again(statement))
 		return;
 	statement->blocks = 0; /* The calls that have completed say nothing about this one. */
 	statement->early = statement->due = any_due = true;
@@ -321,6 +343,7 @@ post(HaJobTarget *target, const List *ready, int64 now_ms)
 							  &(HaPlanRequest){statement->key.id, statement->key.user, is_stored ? statement->shape : 0,
 											   statement->blocks, statement->text});
 		statement->due = false;
+		statement->follows_ddl = false;
 		statement->planned_sample = sample_number;
 		statement->planned_blocks = statement->blocks;
 		statement->planned_ns = statement->mean_ns;

@@ -25,6 +25,9 @@ extern void ha_plans_note_calls(const HaPlanKey *key, const int64 *value);
 /* A call that still runs, or was canceled, is in no sample of statements. It may show that the plan has changed. */
 extern void ha_plans_note_unfinished(const HaPlanKey *key, int64 running_ms);
 
+/* After DDL, such a call has its statement planned at once, even if that has just been done. */
+extern void ha_plans_note_ddl(Oid database);
+
 /* After all those calls. Returns true if the text of a statement is needed. */
 extern bool ha_plans_choose(void);
 
