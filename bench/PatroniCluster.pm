@@ -26,7 +26,7 @@ sub build
  etcd3: {hosts: '$hosts'}, watchdog: {mode: 'off'},
  bootstrap: {initdb: [data-checksums, {auth: trust}],
   pg_hba: [host all postgres samenet trust, host replication postgres samenet trust],
-  dcs: {ttl: 20, loop_wait: 1, retry_timeout: 3, master_start_timeout: 0, synchronous_mode: $sync,
+  dcs: {ttl: 20, loop_wait: 1, retry_timeout: 3, primary_start_timeout: 0, synchronous_mode: $sync,
    postgresql: {use_pg_rewind: true, parameters: {wal_keep_size: 4GB}}}},
  postgresql: {listen: '$address', connect_address: '$address', data_dir: '$node->{dir}', bin_dir: '$self->{bin}',
   pgpass: '$node->{dir}.pgpass', parameters: {unix_socket_directories: '$self->{work}'}, basebackup: {checkpoint: fast},
