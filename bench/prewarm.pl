@@ -13,8 +13,8 @@ my $SETTLE_S = 60;    # This is the time between the standby's start and the fai
 my $MB_FOR_SCALE = 20;
 my $WARM_RUNS = 3;    # A disturbed run before the fault would flatter the ratio, so the best one counts.
 
-my ($scale, $rounds, $json) = (100, 1);
-GetOptions('scale=i' => \$scale, 'rounds=i' => \$rounds, json => \$json) or exit 2;
+my ($scale, $rounds, $json, $only_on) = (100, 1);
+GetOptions('scale=i' => \$scale, 'rounds=i' => \$rounds, json => \$json, 'only-on' => \$only_on) or exit 2;
 my $cluster = HaOps->new(nodes => 2, witnesses => 1,
 	options => 'shared_buffers = ' . $MB_FOR_SCALE * $scale . "MB\nmax_wal_size = 4GB\n");
 my ($leader, $standby) = qw(n1 n2);
@@ -28,6 +28,8 @@ sub pgbench
 }
 
 sub read_rate { return (pgbench(qw(-n -S -M prepared -c 4 -T), @_) =~ /^tps = ([\d.]+)/m)[0] }
+
+sub blocks_read { return $cluster->sql($_[0], q{SELECT blks_read FROM pg_stat_database WHERE datname = 'postgres'}) }
 
 # Both nodes share the machine's page cache, which a standby of its own would not have filled.
 sub start_cold
@@ -68,11 +70,13 @@ sub measure
 	$cluster->sql($leader, q{SELECT pg_prewarm('pgbench_accounts'), pg_prewarm('pgbench_accounts_pkey')});
 	start_cold($setting);
 	read_rate($SETTLE_S, '-R', 200);
-	my $warm = max(map { read_rate($SECONDS) } 1 .. $WARM_RUNS);
+	my @warm = map { read_rate($SECONDS) } 1 .. $WARM_RUNS;
+	my $blocks = blocks_read($standby);
 	hand_over($fault);
-	push @{ $shares{"${fault}_$setting"} }, read_rate($SECONDS) / $warm;
-	printf STDERR "%s of %s, prewarm %s: %.2f of %.0f reads a second\n", $fault, $standby, $setting,
-	  $shares{"${fault}_$setting"}[-1], $warm;
+	my $rate = read_rate($SECONDS);
+	push @{ $shares{"${fault}_$setting"} }, $rate / max(@warm);
+	printf STDERR "%s of %s, prewarm %s: %.0f reads a second after %s; %d blocks were not in the buffers\n", $fault,
+	  $standby, $setting, $rate, join(', ', map { int } @warm), blocks_read($leader) - $blocks;
 	$cluster->start($standby) if $fault eq 'kill';
 	$cluster->until_streaming($standby, $leader);
 	return;
@@ -85,8 +89,8 @@ $cluster->until_replayed($leader, $standby);
 # In this order each node leads once with each setting, so a slower node favours neither.
 for (1 .. $rounds)
 {
-	measure('switchover', $_) for qw(on off);
-	measure('kill', $_) for qw(off on);
+	measure('switchover', $_) for grep { !$only_on || $_ eq 'on' } qw(on off);
+	measure('kill', $_) for grep { !$only_on || $_ eq 'on' } qw(off on);
 }
 my %result = map { ("${_}_ratio" => 0 + sprintf('%.2f', median(@{ $shares{$_} }))) } keys %shares;
 print $json ? JSON::PP->new->canonical->encode(\%result) . "\n" : map { "$_ $result{$_}\n" } sort keys %result;
